@@ -11,10 +11,10 @@
 namespace sse::redis {
 namespace {
 
-constexpr std::size_t kMaxCallEvents = 256;  ///< Redis does nothing else during a call
+constexpr std::size_t kMaxCallEvents = 256;  ///< limited because a script call blocks the Redis server
 constexpr std::size_t kMaxCallBytes = std::size_t{256} * 1024;
-constexpr int kMaxCalls = 2;      ///< in flight; later publishes are grouped, which costs Redis less
-constexpr Duration kExpiry{200};  ///< between checks for publishes that have waited too long
+constexpr int kMaxCalls = 2;      ///< limit of calls in flight; later publishes are grouped, which costs Redis less
+constexpr Duration kExpiry{200};  ///< interval between checks for publishes that have timed out
 /// The minimum interval between small batches while publishes arrive faster than they are stored. Each batch has a
 /// fixed cost, and waiting makes the next one larger.
 constexpr Duration kBatchInterval{2};
@@ -90,8 +90,8 @@ bool Appender::sendEntries() {
   return true;
 }
 
-/// For each event, the script returns its number, the negated number of an earlier event with its key, or 0.
-/// An event that Redis has no memory for has an error text instead.
+/// For each event, the script returns its number, the negated number of an earlier event with the same idempotency key,
+/// or 0 if that key was used for different content. An event that Redis has no memory for has an error text instead.
 void Appender::onEntriesReply(const Tickets& tickets, const Result<Reply>& reply) {
   --calls_;
   if (!reply) onError(tickets, reply.error());
@@ -132,8 +132,9 @@ void Appender::sendBatch() {
                  });
 }
 
-/// Returns false if the event must wait for the next batch. The chunks of a pack are stored as separate events. The
-/// outbox knows only the ticket of the last one, and ignores the others.
+/// Returns false if the event must wait for the next batch. A pack, which combines several chunks of a run (see
+/// sse/pack.h), is split, and its chunks are stored as separate events. The outbox knows only the ticket of the last
+/// one, and ignores the others.
 bool Appender::addToBatch(const LogOutbox::Next& next, OutgoingBatch& batch) {
   const auto count = outbox_.countOf(next.ticket);
   if (count == 1) {
@@ -162,7 +163,7 @@ void Appender::onBatchReply(const Tickets& tickets, const Result<Reply>& reply) 
   notifyPublishers();
 }
 
-/// Redis has stored nothing. The events for which it gives no reason are sent again.
+/// Handles a rejected batch, of which Redis has stored nothing. The events for which it gives no reason are sent again.
 void Appender::onBatchRejected(const Tickets& tickets, const redisReply& reasons) {
   Tickets without_memory;
   std::optional<Error> error;
@@ -180,7 +181,8 @@ void Appender::onBatchRejected(const Tickets& tickets, const redisReply& reasons
   for (const auto ticket : tickets) requeue(ticket);
 }
 
-/// `original` is the number of the first event with the same key, or 0 if that event has a different content.
+/// `original` is the number of the first event with the same idempotency key, or 0 if that event has a different
+/// content.
 void Appender::onDuplicate(std::uint64_t ticket, std::uint64_t original) {
   if (original == 0) return outbox_.reject(ticket, {Code::Conflict, "the key was used for different content"});
   outbox_.accept(ticket, {log_, original}, true);

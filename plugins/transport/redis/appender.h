@@ -18,9 +18,10 @@
 
 namespace sse::redis {
 
-/// Sends this node's publishes to Redis, as entries or as batches, and reports the results by the rules of LogOutbox.
-/// Each entry carries `<epoch>.<ticket>`, such as "0a1b2c3d.17", and each batch the ranges of its tickets. The node
-/// therefore recognizes its events in the feed even if the reply to a call was lost.
+/// Sends this node's publishes to Redis, either as one stream entry each or in batches (see batch.h). A LogOutbox
+/// tracks the publishes and decides their results. Each publish has a *ticket*, a value of this node's publish counter.
+/// The field `by` of an entry holds `<epoch>.<ticket>`, such as "0a1b2c3d.17", and that of a batch holds ranges of
+/// tickets. The node therefore recognizes its events when Feed reads them back, even if the reply to a call was lost.
 ///
 /// Only one batch is in flight, so batches grow when Redis is busy. Owned by the plugin. [control]
 class Appender {
@@ -39,9 +40,10 @@ class Appender {
   void open(std::shared_ptr<Session> session, const Tag& log, bool batches);
   /// Sends nothing until the next `open`. Publishers that wait too long receive `problem`.
   void close(const std::string& problem);
-  /// The feed has read this entry.
+  /// Call it for each entry that Feed reads. If this node wrote the entry, its publishes are marked as stored.
   void arrived(const StoredEvent& entry);
-  /// These two call the methods of LogOutbox, and notify the publishers.
+  /// `delivered` reports that the journal has the events up to `number`. `rejectLost` fails the publishes whose reply
+  /// was lost and whose events have not appeared in the log. Both notify the publishers.
   void delivered(std::uint64_t number);
   void rejectLost();
 
@@ -64,14 +66,14 @@ class Appender {
   Host& host_;
   const RedisConfig& config_;
   const Callbacks callbacks_;
-  const std::string self_;  ///< how the field `by` starts
+  const std::string self_;  ///< this node's prefix of the field `by`: its epoch and a dot
   LogOutbox outbox_;
   std::shared_ptr<Session> session_;
   Tag log_{};
   bool batches_ = false;
   std::string problem_ = "the log has not been read yet";
-  int calls_ = 0;           ///< in flight
-  std::size_t offers_ = 0;  ///< since the last batch was sent
+  int calls_ = 0;           ///< script calls in flight
+  std::size_t offers_ = 0;  ///< calls of `offer` since the last batch was sent
   Registration pause_;      ///< active while the next batch must wait
   Registration expiry_;
   /// A call in flight contains an event from an input plugin, so no further call is sent. Otherwise Redis could reject

@@ -60,7 +60,7 @@ void BatchIndex::updateMetrics() {
   metrics_.blocks.set(static_cast<std::int64_t>(index_.blockCount()));
 }
 
-/// Starts the next background step. New spans come before repairs, because they take memory until they are stored.
+/// Starts the next background step. New blocks come before repairs, because they use memory until they are stored.
 void BatchIndex::work() {
   if (busy_ || failed_) return;
   updateMetrics();
@@ -119,7 +119,8 @@ void BatchIndex::loaded(std::uint64_t name, std::string_view bytes) {
   damaged_.push_back(name);
 }
 
-/// Another node may have stored a block under this name first, so the directory is always read back.
+/// Stores a block, named by the event number after which it starts. Another node may have stored a block under this
+/// name first, so the directory is always read back.
 void BatchIndex::store(log_index::Block block) {
   const auto name = block.range.after;
   callIndex({"store", std::to_string(name), std::to_string(block.range.upto), std::move(block.bytes)},

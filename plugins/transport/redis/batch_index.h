@@ -24,28 +24,31 @@ struct IndexMetrics {
   Counter& repairs;
 };
 
-/// Keeps a LogIndex for the batches of one log, and its blocks in Redis. In the background it loads the directories of
-/// the stored blocks, stores each span that the feed completes, and rebuilds missing or damaged blocks from the log.
+/// Maintains the index that finds a channel's events among the batches (see batch.h) of one log. The index is stored in
+/// Redis as *blocks*, each of which covers a range of `span` event numbers. Only a block's table of contents, its
+/// *directory*, is kept in memory (see log_index/block.h). In the background, this class loads the directories, stores
+/// a block whenever Feed has read all of its events, and rebuilds missing or damaged blocks from the log.
 ///
 /// The index only makes reads cheaper: a range that it does not cover is scanned. It therefore needs no time to start,
-/// and a background step that fails is simply retried after the next poll.
+/// and a background step that fails is simply retried after the plugin's next poll of the log's status.
 ///
 /// It is valid for one session, because another server may have different events and blocks. Its pending calls keep it
 /// alive. Owned by BatchLog. [control]
 class BatchIndex : public std::enable_shared_from_this<BatchIndex> {
  public:
-  /// The feed will bring the events after number `after`.
+  /// `add` will receive the events after number `after`.
   BatchIndex(Host& host, std::shared_ptr<const BatchStore> store, const Layout& layout, std::uint64_t span,
              std::uint64_t after);
 
-  /// Adds what the feed has read: the log has no other events up to `upto`.
+  /// Indexes the events that Feed has read. They must include all new events of the log up to the number `upto`.
   void add(std::span<const EventView> events, std::uint64_t upto);
   /// Forgets the events up to `evicted`, which the log has dropped.
   void trim(std::uint64_t evicted);
   /// Starts the background work, or retries it after a failure.
   void resume();
 
-  /// Returns the read that answers the first part of `query`. Its events may include those of other channels.
+  /// Passes `done` a request for BatchStore::read that covers the first part of `query`. That read may also return
+  /// events of other channels.
   void find(const log_index::Query& query, std::function<void(Result<BatchRead> read)> done);
   /// Whether the batches may contain an event of `channel`.
   [[nodiscard]] bool mayContain(std::string_view channel) const;

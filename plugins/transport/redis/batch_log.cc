@@ -22,7 +22,7 @@ bool wantsAllChannels(const OlderEventsWanted& wanted) {
 void keepWanted(const OlderEventsWanted& wanted, std::vector<EventView>& events) {
   if (events.empty() || wantsAllChannels(wanted)) return;
   std::vector<std::string_view> channels(wanted.channels.begin(), wanted.channels.end());
-  channels.emplace_back();  // broadcasts and holes
+  channels.emplace_back();  // broadcasts and EventKind::Hole have an empty channel name
   std::ranges::sort(channels);
   std::erase_if(events, [&](const EventView& event) {
     bool found = std::ranges::binary_search(channels, event.channel);

@@ -14,8 +14,9 @@
 
 namespace sse::redis {
 
-/// The part of a log that is stored in batches, as one session sees it. It serves pages of older events, and runs the
-/// index and the erasure of deleted channels. Destroying it ends the background work. Owned by the plugin. [control]
+/// The part of a log that is stored in batches (see batch.h), accessed through one Session. It serves pages of older
+/// events, maintains the channel index, and erases the events of deleted channels. Destroying it ends the background
+/// work. Owned by the plugin. [control]
 class BatchLog {
  public:
   /// The result of one step of a request: a page, or the request that remains.
@@ -24,7 +25,7 @@ class BatchLog {
     std::optional<OlderEventsWanted> remainder = {};
   };
 
-  /// The feed will bring the events after number `after`.
+  /// The caller will add the events after number `after` to `index()` as it reads them.
   BatchLog(Host& host, const RedisConfig& config, const std::shared_ptr<Session>& session, const Tag& log,
            const Layout& layout, std::uint64_t after);
   ~BatchLog() { store_->close(); }
@@ -32,12 +33,14 @@ class BatchLog {
   BatchLog& operator=(const BatchLog&) = delete;
 
   [[nodiscard]] BatchIndex& index() { return *index_; }
-  /// Call it after each poll. It retries background work that has failed.
+  /// Call it after each poll of the log's status. It retries background work that has failed.
   void maintain(std::uint64_t evicted, bool has_pending_deletions);
 
-  /// Whether the next step of a request concerns batches, and not the older entries before them.
+  /// Whether the next step of a request reads batches. Otherwise it reads the individual stream entries that were
+  /// stored before the log switched to batches.
   [[nodiscard]] bool serves(const OlderEventsWanted& wanted) const;
-  /// Performs that step, and calls `done` once. With `only_small`, a large page remains to be requested again.
+  /// Performs the next step of a request, and calls `done` once. With `only_small`, a large page is not read, and the
+  /// request is returned in Step::remainder.
   void read(const OlderEventsWanted& wanted, bool only_small, std::function<void(Step step)> done);
 
  private:

@@ -11,7 +11,7 @@
 namespace sse::redis {
 namespace {
 
-/// What the events of a page point into.
+/// Owns the memory that the events of a page point into.
 struct PageStorage {
   Reply reply;
   std::deque<std::string> names;  ///< EventView::more_channels without the deleted ones

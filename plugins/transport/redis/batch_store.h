@@ -14,17 +14,17 @@
 
 namespace sse::redis {
 
-/// A request for events that are stored in batches.
+/// A request for events that are stored in batches (see batch.h).
 struct BatchRead {
   log_index::Range range;
   log_index::Direction direction = log_index::Direction::Forward;
   /// The wanted events in the order of `direction`. Without a list, all batches in `range` are scanned.
   std::optional<std::vector<std::uint64_t>> numbers = {};
-  /// The last event number of the client's whole request, of which `range` may be only a part. The script uses it to
+  /// The last event number of the client's whole request, of which `range` may be only a part. lua/read.lua uses it to
   /// detect that a failover has lost requested events. It is 0 for other reads.
   std::uint64_t request_end = 0;
   bool hide_deleted = false;  ///< also leave out deleted channels that have not been erased yet
-  bool only_small = false;    ///< see BatchPage::too_large
+  bool only_small = false;    ///< return no events if the page would be large
 };
 
 struct BatchPage {
@@ -42,7 +42,7 @@ class BatchStore {
   BatchStore(const std::shared_ptr<Session>& session, const Tag& log) : session_(session), log_(log) {}
 
   void close() { session_.reset(); }
-  /// Runs a script. `words` are its arguments after the format and the epoch.
+  /// Runs a script. The storage format's version and the log's epoch are passed first, followed by `words`.
   void call(Script script, const std::vector<std::string>& words, Connection::Done done) const;
   /// Reads the beginning of the range, or its end if the direction is backward. That part is never empty.
   void read(const BatchRead& request, std::function<void(Result<BatchPage> page)> done) const;

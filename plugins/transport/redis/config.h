@@ -34,15 +34,16 @@ struct RedisConfig {
 
   std::string log;      ///< the key of the log
   std::string head;     ///< the key of the log's metadata
-  std::string notices;  ///< the key of notices between nodes
+  std::string notices;  ///< the key of the stream for presence updates and lookups; see notices.h
   std::string values;   ///< the key of the saved current values
-  std::string guard;    ///< a key that never exists, which detects a slot migration
-  Duration timeout{};   ///< how long a publish may wait
+  /// A key that never exists; scripts declare it so that Redis Cluster redirects them during a slot migration.
+  std::string guard;
+  Duration timeout{};  ///< how long a publish may wait
   Duration max_age{};
   std::uint64_t max_bytes = 0;
   bool packs = false;
-  bool batches = false;          ///< whether this node switches the log to batches
-  std::uint64_t index_span = 0;  ///< event numbers per block of the index
+  bool batches = false;          ///< whether this node switches the log to batches; see batch.h
+  std::uint64_t index_span = 0;  ///< event numbers per block of the channel index; see batch_index.h
 
   /// Reads and validates the settings. On failure, returns Code::InvalidArgument with the name of the option.
   static Result<RedisConfig> of(const Settings& settings, Host& host);

@@ -86,12 +86,12 @@ class Connection {
   std::unique_ptr<Stream> stream_;  ///< null until it is connected
   Registration watch_;
   std::uint32_t interest_ = 0;
-  bool has_read_ = false;  ///< since the last `takeActivity`
+  bool has_read_ = false;  ///< data has arrived since the last `takeActivity`
   std::string output_;
   std::size_t taken_ = 0;      ///< bytes of `output_` that have been written to the socket
   std::uint64_t written_ = 0;  ///< total bytes written to the socket
   std::deque<Command> commands_;
-  Clock::time_point oldest_since_;  ///< when the first of `commands_` became the first
+  Clock::time_point oldest_since_;  ///< when the first of `commands_` reached the front of the queue
   std::unique_ptr<redisReader, void (*)(redisReader*)> reader_;
   Lifetime alive_;
 };

@@ -17,7 +17,7 @@ namespace sse::redis {
 /// connection. A default-constructed object has no credentials and no TLS. Owned by the plugin's RedisConfig. [control]
 class Credentials {
  public:
-  /// Code::InvalidArgument names the option.
+  /// Reads the credentials from the settings. A Code::InvalidArgument error names the invalid option.
   static Result<std::unique_ptr<Credentials>> create(const Settings& settings, Host& host);
 
   /// Empty for the default user.

@@ -13,7 +13,7 @@ constexpr std::size_t kEventsPerErase = 128;
 }  // namespace
 
 void Eraser::start() {
-  // Wait until the index has loaded its blocks. Otherwise each deletion would scan the whole log.
+  // Wait until the channel index has been loaded from Redis. Otherwise each deletion would scan the whole log.
   if (tasks_ > 0 || !index_->isLoaded()) return;
   tasks_ = 1;
   failed_ = false;

@@ -10,8 +10,9 @@
 
 namespace sse::redis {
 
-/// Erases the events of deleted channels from batches. A deletion stays pending in Redis, and hides its events, until a
-/// node has erased all of them. Any node can do that, and a step that is repeated or abandoned does no harm.
+/// Erases the events of deleted channels from batches (see batch.h). A deletion stays pending in Redis, and hides its
+/// events, until a node has erased all of them. Any node can do that, and a step that is repeated or abandoned does no
+/// harm.
 ///
 /// Its pending calls keep it alive. Owned by BatchLog. [control]
 class Eraser : public std::enable_shared_from_this<Eraser> {
@@ -37,7 +38,7 @@ class Eraser : public std::enable_shared_from_this<Eraser> {
   const std::shared_ptr<const BatchStore> store_;
   const std::shared_ptr<BatchIndex> index_;
   const std::string node_;
-  std::size_t tasks_ = 0;  ///< in progress
+  std::size_t tasks_ = 0;  ///< operations in progress: fetching the pending deletions, or erasing one channel
   bool failed_ = false;    ///< one of the current tasks has failed
 };
 

@@ -20,7 +20,8 @@ namespace sse::redis {
 /// [any]
 void appendTexts(const EventView& event, std::string_view by, std::vector<std::string_view>& words);
 
-/// Like appendTexts, for a pack from LogOutbox. `count` is its number of chunks, in decimal. [any]
+/// Like appendTexts, for a *pack*, which holds several chunks of a run (see sse/pack.h). `count` is its number of
+/// chunks, in decimal. [any]
 void appendPackTexts(const EventView& pack, std::string_view count, std::string_view by,
                      std::vector<std::string_view>& words);
 
@@ -28,7 +29,8 @@ struct StoredEvent {
   EventView event;      ///< points into the reply; its ID has no epoch
   std::string_view by;  ///< the publisher, as passed to appendTexts
   bool is_pack = false;
-  /// The events are in a string of their own. Until that has been read into `event.body`, the batch counts as lost.
+  /// The entry refers to a batch (see batch.h), whose events are in a separate Redis string. Until that string has been
+  /// read into `event.body`, the events are treated as lost.
   bool is_batch = false;
   std::uint64_t count = 1;  ///< how many event numbers the entry covers
   std::uint64_t size = 0;   ///< size of a batch's string, in bytes

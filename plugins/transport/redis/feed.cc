@@ -92,8 +92,9 @@ std::string Feed::batchKey(std::uint64_t first) const {
   return config_.log.substr(0, config_.log.rfind(':') + 1) + layout_.born + ":batch:" + std::to_string(first);
 }
 
-/// The metadata is requested after the entries: it shows which log they belong to, and explains missing numbers. The
-/// next batch is requested before it exists, so that a single event needs no second round trip.
+/// Requests the next stream entries. The log's metadata is requested after the entries: it shows which log they belong
+/// to, and explains missing numbers. The next batch is requested before it exists, so that a single event needs no
+/// second round trip.
 void Feed::read() {
   const auto from = std::to_string(reached_) + kAnyTime;
   const auto count = std::to_string(count_);
@@ -126,8 +127,9 @@ void Feed::onEntries(const Read& replies, const redisReply& head) {
   if (entries.empty() || entries.front().firstNumber() <= std::max(reached_, replies->lost) + 1) {
     return readBatches(replies);
   }
-  // Numbers are missing that `lost` does not explain, so an operator may have trimmed the log since the last poll.
-  // Request an empty page, because the page script detects such trimming and returns the newest evicted number.
+  // Events are missing beyond `lost`, the newest number known to be evicted, so an operator may have trimmed the log
+  // since the last poll. Request an empty page, because the page script detects such trimming and returns the newest
+  // evicted number.
   const auto format = std::to_string(kFormat);
   const std::string_view no_events[] = {format, text(log_), "0", "0", "1", "0"};
   session_->call(Script::Page, no_events, inThisRound([this, replies](const Reply& page) {
@@ -136,7 +138,8 @@ void Feed::onEntries(const Read& replies, const redisReply& head) {
                  }));
 }
 
-/// The events of a batch whose string is missing become holes.
+/// Fetches the Redis strings of the batches that the entries refer to. If a string is missing, each of its events
+/// becomes an EventKind::Hole, so readers receive a gap.
 void Feed::readBatches(const Read& replies) {
   std::vector<std::string> keys;
   for (auto& entry : replies->entries) {
@@ -158,8 +161,8 @@ void Feed::readBatches(const Read& replies) {
 }
 
 void Feed::finishRead(const Read& replies) {
-  // Publish the notices before the events. A client stream that starts between the two then receives a presence join
-  // twice instead of missing it.
+  // Publish the presence updates and lookups before the events. A client stream that starts between the two then
+  // receives a presence join twice instead of missing it.
   if (const auto* const notices = entriesOf(**replies->streams, config_.notices)) notices_.receive(*notices);
   const auto entries = replies->entries.size();
   const bool has_read_all = entries < count_;

@@ -24,7 +24,7 @@ class Feed {
  public:
   struct Callbacks {
     std::function<void(const StoredEvent& entry)> entry;  ///< called for each entry, before its events are published
-    /// Called before these events are published. The log has no others up to `upto`.
+    /// Called before `events` are published. They include all new events of the log up to the number `upto`.
     std::function<void(const PeerEvents& events, std::uint64_t upto)> read;
     std::function<void(std::uint64_t upto)> delivered;  ///< the events up to this number have been published
     std::function<void()> current;                      ///< the feed has caught up after `follow`
@@ -43,7 +43,7 @@ class Feed {
 
   [[nodiscard]] const Tag& log() const { return log_; }
   [[nodiscard]] const Layout& layout() const { return layout_; }
-  /// Everything up to this number has been published, as events or as a hole.
+  /// Every event up to this number has been published on the bus or reported as lost.
   [[nodiscard]] std::uint64_t reached() const { return reached_; }
   /// The newest event that was read from this log, or 0.
   [[nodiscard]] std::uint64_t newest() const { return newest_; }

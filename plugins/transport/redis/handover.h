@@ -16,9 +16,10 @@ namespace sse::redis {
 
 /// Recognizes a failover that has lost no write, such as one by the FAILOVER command, outside a Redis Cluster.
 ///
-/// The proof needs the master that this node has used last. That same process must now be a replica of the new master,
-/// and both must continue the replication history in which the node has used it. Without the last condition, a lossless
-/// failover could hide a lossy one just before it.
+/// Such a failover is a *handover*. To prove it, the node queries the master that it used last. That same process
+/// (identified by Redis's run ID) must now be a replica of the new master. Both must also continue from the replication
+/// ID that the node last saw there. Without the last condition, a lossless failover could hide a lossy one just before
+/// it.
 ///
 /// Shared by the consecutive sessions of a node. [control]
 class Handover {

@@ -6,9 +6,10 @@
 
 namespace sse::redis {
 
-/// Says whether a log stores batches, and from which event on. It is a copy of two fields of the log's metadata. [any]
+/// Says whether a log stores batches (see batch.h), and from which event on. It is a copy of two fields of the log's
+/// metadata. [any]
 struct Layout {
-  std::string born;     ///< the log's first epoch, which is a part of its keys
+  std::string born;     ///< the log's first epoch, which is part of the names of its Redis keys
   std::string batched;  ///< empty if the log stores one entry per event; otherwise it starts with `boundary()`
 
   [[nodiscard]] bool hasBatches() const { return !batched.empty(); }

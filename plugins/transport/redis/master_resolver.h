@@ -45,10 +45,11 @@ class MasterResolver {
   void find(Done done);
   /// Makes `find` look for the slot's master from now on, because the last server is in a Redis Cluster. [control]
   void useCluster();
-  /// Call this once a session to the last server is open. `done` receives an error if the session must not be used,
-  /// possibly before this returns. The next `find` cancels the check. See SlotLocator::confirm. [control]
+  /// Call this once a session is open to the server that `find` returned. `done` receives an error if the session must
+  /// not be used, possibly before this returns. The next `find` cancels the check. See SlotLocator::confirm. [control]
   void confirm(Done done);
-  /// Records that the last server works, so that its address is tried first among those of its host name. [control]
+  /// Records that the server that `find` returned works, so that its address is tried first among those of its host
+  /// name. [control]
   void settle();
   /// Makes the current address the last to be tried, because another configured server may have become the master.
   /// Returns false if there is no other server to try. [control]

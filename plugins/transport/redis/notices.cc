@@ -4,7 +4,7 @@ namespace sse::redis {
 namespace {
 
 constexpr const char* kMaxNotices = "1000";     ///< approximate number of entries kept for slow nodes
-constexpr const char* kLifetimeSeconds = "60";  ///< of the stream, after its last entry
+constexpr const char* kLifetimeSeconds = "60";  ///< the stream's time to live, which sending renews
 constexpr Duration kRenewalInterval{10'000};
 
 }  // namespace

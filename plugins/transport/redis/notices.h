@@ -11,7 +11,8 @@
 
 namespace sse::redis {
 
-/// Carries presence notices and lookups between nodes in a short stream of its own, which Feed reads together with the
+/// Carries presence updates (*notices*) and operators' queries to all nodes (*lookups*) between nodes; see NoticeSent
+/// and LookupSent in sse/messages.h. They use a short Redis stream of their own, which Feed reads together with the
 /// log. Owned by Feed. [control]
 class Notices {
  public:

@@ -36,8 +36,9 @@ class OutgoingBatch {
   std::function<bool(std::string_view channel)> may_contain_;
   BatchEncoder encoder_;
   std::vector<std::uint64_t> tickets_;
-  std::vector<std::string_view> channels_;  ///< of the events that are not removals
-  std::vector<std::string> removals_;       ///< three arguments for each
+  std::vector<std::string_view> channels_;  ///< the channel of each event that is not in `removals_`
+  /// Three script arguments for each event that deletes a channel or removes a current value.
+  std::vector<std::string> removals_;
   std::unordered_set<std::string_view> key_names_;
   std::vector<std::pair<std::string_view, std::string>> keys_;
   std::vector<std::string> arguments_;
@@ -46,7 +47,7 @@ class OutgoingBatch {
 /// Calls `each` with every ticket in `ranges`, as OutgoingBatch writes them, but at most `count` times. [any]
 void forEachTicket(std::string_view ranges, std::uint64_t count, const std::function<void(std::uint64_t ticket)>& each);
 
-/// The bytes at the start of an idempotency key that name it. The rest identifies the event's content.
+/// How many leading bytes of EventView::idempotency identify the key. The rest identifies the event's content.
 inline constexpr std::size_t kKeyNameSize = 16;
 
 }  // namespace sse::redis

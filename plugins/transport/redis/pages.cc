@@ -85,7 +85,7 @@ void Pages::readEntries(Lane& lane, const Request& request) {
   } else {
     words.insert(words.end(), {after, until, kPageSize, &lane == &small_ ? "1" : "0"});
   }
-  words.emplace_back("");  // the list of events to all channels
+  words.emplace_back("");  // broadcasts are listed under the empty channel name
   words.insert(words.end(), wanted.channels.begin(), wanted.channels.end());
   const auto on_reply = [this, &lane, request, log = log_, alive = alive_.watch()](const Result<Reply>& reply) {
     if (alive.expired()) return;

@@ -45,7 +45,7 @@ class Pages {
   void start(Lane& lane, const Request& request);
   void readBatches(Lane& lane, const Request& request);
   void readEntries(Lane& lane, const Request& request);
-  /// Returns what must be requested next if the page was not small, or if the search for `last` is unfinished.
+  /// Returns the follow-up request if the page was too large for `small_`, or if a search for `?last=N` is unfinished.
   static std::optional<Request> remainderOf(Request request, const redisReply& reply);
   void publishPage(std::uint64_t ticket, const Identity& after, const Result<Reply>& reply);
 

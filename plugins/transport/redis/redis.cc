@@ -224,8 +224,9 @@ void Redis::poll() {
   const bool switches = config_->batches && host_->loop().now() - std::max(connected_at_, rejected_at_) >= kSwitchDelay;
   // If the previous log had no batches, older nodes may still be running, so its replacement must start without them.
   const bool starts_with_batches = config_->batches && (feed_->log() == Tag{} || feed_->layout().hasBatches());
-  // Send the proof of a lossless handover only until a poll has written. If this process is paused, its session can
-  // outlast further failovers, which the proof does not cover.
+  // `predecessors` lists the servers whose writes this master has all received, which proves that a failover lost
+  // nothing. Send it only until a poll has written. If this process is paused, its session can outlast further
+  // failovers, which the proof does not cover.
   const auto predecessors = has_written_ ? std::string() : session_->predecessors();
   const std::string words[] = {std::to_string(kFormat),
                                std::string(text(returned ? returned_epoch_ : feed_->log())),
@@ -299,7 +300,8 @@ void Redis::report(const LogStatus& found) {
   warnings_.tell(*host_, {.id = kId, .text = text, .about = ""});
 }
 
-/// After a reconnect, pages and publishes wait until the feed has caught up. A new log can be used at once.
+/// Starts reading the log on the current session. After a reconnect, history reads and publishes wait until the feed
+/// has caught up. A new log can be used at once.
 void Redis::follow(const LogStatus& found, bool is_new_log) {
   const bool is_usable = is_new_log || following_;
   if (found.layout.hasBatches() && !feed_->layout().hasBatches()) {

@@ -53,7 +53,7 @@ class Redis final : public Transport {
   [[nodiscard]] Readiness ready() const override;
 
  private:
-  /// The reply of Script::Poll.
+  /// The reply of lua/poll.lua. A *poll* is one call of that script.
   struct LogStatus {
     Tag tag{};
     std::uint64_t last = 0;            ///< the newest number
@@ -65,7 +65,7 @@ class Redis final : public Transport {
     std::string problem;               ///< why the server rejects writes, or empty
     std::vector<NumberRange> skipped;  ///< numbers skipped by restarts of the server during this epoch
     Layout layout;
-    bool has_older_node = false;  ///< a version without batches has recently polled the log
+    bool has_older_node = false;  ///< a node too old to read batches (see batch.h) has recently polled the log
     std::int64_t pending_deletions = 0;
     Duration oldest_age{};
     static std::optional<LogStatus> of(const redisReply& reply);
@@ -115,15 +115,18 @@ class Redis final : public Transport {
   Registration timer_;
   std::set<Tag> former_epochs_;  ///< epochs that the node has followed before
   Tag returned_epoch_{};         ///< a former epoch that has reappeared and must be replaced, or zeros
-  /// Set while keys may have been lost and no poll has yet made sure that the log has a hole after this number.
+  /// Set if a slot migration may have lost keys. It is cleared once a poll has made sure that the log has an entry
+  /// after this number that makes readers receive a gap.
   std::optional<std::uint64_t> gap_after_;
   Login login_ = Login::Current;
   int polls_ = 0;
   int polls_in_flight_ = 0;
-  int unanswered_polls_ = 0;        ///< since data last arrived
-  int silent_feed_ticks_ = 0;       ///< consecutive ticks in which the feed waited and received nothing
-  bool following_ = false;          ///< the feed uses the current session
-  bool has_written_ = false;        ///< a poll of this session has written, so no number is issued twice
+  int unanswered_polls_ = 0;   ///< polls sent since data last arrived
+  int silent_feed_ticks_ = 0;  ///< consecutive ticks in which the feed waited and received nothing
+  bool following_ = false;     ///< the feed uses the current session
+  /// A poll of this session was able to write, so it has skipped any numbers that a restart or failover may have lost.
+  /// Publishes wait for this, so that no number is issued twice.
+  bool has_written_ = false;
   bool started_ = false;            ///< the node has read the newest events at least once
   bool incompatible_ = false;       ///< a newer version has raised the log's format
   bool waits_for_upgrade_ = false;  ///< a warning says that an older node delays the switch to batches

@@ -19,14 +19,15 @@ enum class Script : std::uint8_t {
   Save,         ///< stores current values
   AppendBatch,  ///< stores a batch of events
   Read,         ///< reads events from batches
-  Index,        ///< reads and writes the blocks of the index
+  Index,        ///< reads and writes the channel index of the batches
   Erase,        ///< erases a deleted channel's events from batches
   Command,      ///< runs its arguments as one command, regardless of format and epoch
 };
 constexpr std::size_t kScripts = 10;
 std::string textOf(Script script);
 
-/// The newest stored format that this version can read and write. Format 2 adds packs, and 3 adds batches.
+/// The newest stored format that this version can read and write. Format 2 adds packs (sse/pack.h), and 3 adds batches
+/// (batch.h).
 constexpr int kFormat = 3;
 
 }  // namespace sse::redis

@@ -31,7 +31,7 @@ class ServerQuery {
     Endpoint endpoint;
     std::vector<std::string> tls_names;  ///< the certificate must contain one of them; not empty
     NextCommand next_command = {};       ///< null if INFO is enough
-    Duration timeout{3'000};             ///< for each address to log in, and then for each command
+    Duration timeout{3'000};             ///< applies to the login at each address, and then to each command
   };
   using Done = std::function<void(const Result<Response>& response)>;
 
@@ -55,7 +55,7 @@ class ServerQuery {
   std::deque<Place> untried_;
   Response response_;
   bool is_finished_ = false;
-  Error error_;  ///< the first one
+  Error error_;  ///< the first connection error, which is reported if all addresses fail
   std::unique_ptr<Connection> connection_;
   Registration timer_;
   Lifetime alive_;

@@ -48,7 +48,7 @@ ServerInfo ServerInfo::of(std::string_view text) {
     if (name == "master_replid") info.history.id = value;
     if (name == "master_repl_offset") info.history.length = integerOf(value);
     if (name == "master_replid2") info.previous_history.id = value;
-    if (name == "second_repl_offset") info.previous_history.length = integerOf(value) - 1;  // the first byte after it
+    if (name == "second_repl_offset") info.previous_history.length = integerOf(value) - 1;  // Redis reports length + 1
   }
   return info;
 }
@@ -162,8 +162,9 @@ void Session::verifyHandover() {
   });
 }
 
-/// Records the master's replication ID for the Handover once a second. Reading it once is not enough: a master changes
-/// the ID when it gets its first replica, which may be shortly before a failover.
+/// Records the master's replication ID once a second, which Handover needs to prove that a failover lost no write.
+/// Reading it once is not enough: a master changes the ID when it gets its first replica, which may be shortly before a
+/// failover.
 void Session::watchHistory() {
   command({"INFO", "replication"}, [this](const Result<Reply>& reply) {
     if (!reply) return;

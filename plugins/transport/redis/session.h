@@ -39,7 +39,7 @@ struct ServerInfo {
   std::uint64_t max_memory = 0;  ///< 0: no limit
   std::string eviction;          ///< its maxmemory-policy
   ReplicationHistory history;
-  ReplicationHistory previous_history;  ///< the one before the last failover
+  ReplicationHistory previous_history;  ///< the history before the last failover
 
   static ServerInfo of(std::string_view text);
 
@@ -107,14 +107,14 @@ class Session {
 
   [[nodiscard]] const ServerInfo& info() const { return info_; }
   [[nodiscard]] const Endpoint& endpoint() const { return place_.endpoint; }
-  /// See Place::may_lack_keys.
+  /// Whether a slot migration may have lost keys of the log.
   [[nodiscard]] bool mayLackKeys() const { return place_.may_lack_keys; }
-  /// See Place::predecessors.
+  /// The space-separated run IDs of the servers whose writes this master has all received.
   [[nodiscard]] const std::string& predecessors() const { return place_.predecessors; }
-  /// Whether it has ended because a configured server turned out to be a member of a Redis Cluster.
+  /// Whether the session has ended because a configured server turned out to be a member of a Redis Cluster.
   [[nodiscard]] bool foundCluster() const { return info_.mode == "cluster" && !isInCluster(); }
-  /// Whether any part of a reply to a command or script has arrived since the last call, or a large command may
-  /// still be on its way to a server that responds to the feed. [control]
+  /// Whether any part of a reply to a command or script has arrived since the last call. Also true while a large
+  /// command may still be uploading, provided that the server responds on the feed's connection. [control]
   [[nodiscard]] bool takeActivity();
   /// Whether the feed is waiting for a reply, and has received no data since the last call. [control]
   [[nodiscard]] bool takeFeedSilence();
@@ -141,13 +141,13 @@ class Session {
   std::array<std::string, kScripts> scripts_;  ///< SHA-1 digests for EVALSHA, indexed by Script
   std::unique_ptr<Connection> commands_;
   std::unique_ptr<Connection> feed_;
-  std::optional<Error> ending_;  ///< why it will end once `commands_` is idle
+  std::optional<Error> ending_;  ///< the error with which the session will end once `commands_` is idle
   Registration timer_;
   std::string lease_end_;  ///< in ms by the server's clock; empty until the session has its first lease
   Registration lease_renewal_;
   Registration lease_expiry_;
   Registration history_timer_;
-  bool feed_responds_ = false;  ///< at the last `takeFeedSilence`
+  bool feed_responds_ = false;  ///< the last `takeFeedSilence` found that the feed had received data
   Lifetime alive_;
 };
 

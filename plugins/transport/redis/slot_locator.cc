@@ -136,7 +136,7 @@ void SlotLocator::keepFormerMaster(std::vector<ClusterMember>& members) const {
   members.emplace_back(*former).is_master = false;
 }
 
-/// Adds the reports of some members to `reports_`.
+/// Queries the members that match `is_wanted` about the log's slot, adds the results to `reports_`, and calls `done`.
 void SlotLocator::survey(const std::function<bool(const ClusterMember&)>& is_wanted, std::function<void()> done) {
   std::ranges::copy_if(members_, std::back_inserter(pending_), is_wanted);
   survey_done_ = std::move(done);
@@ -156,7 +156,7 @@ void SlotLocator::continueSurvey() {
   if (running_ == 0) std::exchange(survey_done_, nullptr)();
 }
 
-/// A master that does not respond keeps the run ID that it had before.
+/// Records each master's run ID. A master that does not respond keeps the run ID that it had before.
 void SlotLocator::rememberMasters() {
   auto known = std::exchange(earlier_masters_, {});
   for (const auto& [member, response] : reports_) {

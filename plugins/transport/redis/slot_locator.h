@@ -35,12 +35,13 @@ class SlotLocator {
   SlotLocator(const SlotLocator&) = delete;
   SlotLocator& operator=(const SlotLocator&) = delete;
 
-  /// Calls `done` once, after it has returned. Only one search may run at a time.
+  /// Searches for the master, and calls `done` once, never before returning. Only one search may run at a time.
   void find(MasterResolver::Done done);
-  /// Searches for keys on other shards again, because a migration may have been cancelled between `find` and the
-  /// session's first lease. It skips the masters that did not respond to `find`. The next `find` cancels it.
+  /// Searches for keys on other shards again, because a migration may have been cancelled between `find` and the moment
+  /// when the session began to watch for migrations (see session.h). It skips the masters that did not respond to
+  /// `find`. The next `find` cancels it.
   void confirm(MasterResolver::Done done);
-  /// The node has connected to the master that was found.
+  /// Records that the node has connected to the master that was found.
   void settle();
   /// False if the last search has reached a configured server that is not in cluster mode.
   [[nodiscard]] bool isCluster() const { return is_cluster_; }
@@ -80,11 +81,13 @@ class SlotLocator {
   bool is_cluster_ = true;
   bool lists_all_masters_ = true;       ///< the last topology includes masters without slots
   std::vector<ClusterMember> members_;  ///< from the last topology
-  std::size_t first_source_ = 0;        ///< advances after a failed search, because a server's view may be outdated
+  /// Index of the server to query first for the topology. It advances after a failed search, because a server's view
+  /// may be outdated.
+  std::size_t first_source_ = 0;
   /// The run IDs of the masters when the node lost its connection, by their node IDs.
   std::map<std::string, std::string> earlier_masters_;
-  bool is_first_survey_ = true;    ///< since the node was last connected
-  bool saw_migration_ = false;     ///< of the log's slot, since the node was last connected
+  bool is_first_survey_ = true;    ///< the masters have not been queried since the node was last connected
+  bool saw_migration_ = false;     ///< the log's slot was seen migrating since the node was last connected
   Process used_;                   ///< the master to which the node was last connected
   Process found_;                  ///< the master that the last search has chosen
   std::set<std::string> reached_;  ///< the node IDs of the masters that responded in the last search

@@ -9,11 +9,12 @@
 namespace sse::redis {
 namespace {
 
-// Positions among the replies.
+// Indexes into ServerQuery::Response::replies.
 constexpr std::size_t kKeyCountReply = 1;
 constexpr std::size_t kFirstScanReply = 2;
 
-/// Newer servers scan only the slot of the pattern's hash tag. Redis 7.0 scans the whole shard, so the work is limited.
+/// Newer servers scan only the slot of the pattern's hash tag. Redis 7.0 scans the whole shard, so the number of SCAN
+/// calls needs a limit.
 constexpr std::size_t kMaxScans = 20;
 constexpr const char* kKeysPerScan = "10000";
 

@@ -12,7 +12,8 @@ namespace sse::redis {
 /// Implements ServerQuery::NextCommand. The other functions interpret the complete response.
 [[nodiscard]] ServerQuery::Command nextSurveyCommand(const RedisConfig& config, const ServerQuery::Response& response);
 
-/// The reply to EXISTS of the guard key, which is an error unless the server serves the slot.
+/// The reply to EXISTS of RedisConfig::guard, a key in the log's slot. It is an error unless the server serves the
+/// slot.
 [[nodiscard]] const Result<Reply>& guardReply(const ServerQuery::Response& response);
 
 /// Whether the server is the source of a migration that moves the slot's keys one by one.

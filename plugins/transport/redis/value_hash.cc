@@ -14,7 +14,7 @@ constexpr std::size_t kMaxPageRows = 256;
 constexpr std::size_t kRowPageBytes = 1 << 20;
 
 /// Reads the reply to HSCAN: a cursor, then names and values in turn. `count` rows were requested. CopyAnswered::next
-/// is `<run><cursor> <count>`, where the count suits the size of the rows so far.
+/// is `<run ID><cursor> <count>`, where the count for the next request is adapted to the size of the rows so far.
 void readRows(const std::string& run, std::size_t count, const redisReply& reply, CopyAnswered& answer) {
   const auto parts = itemsOf(reply);
   if (parts.size() != 2) {

@@ -11,9 +11,10 @@
 
 namespace sse::redis {
 
-/// The saved copy of the current values: one Redis hash, whose field with the empty name holds the state record.
-/// Versions and cursors start with the server's run ID, because they are meaningless to another server process. Owned
-/// by the plugin; lives on the control thread.
+/// The saved copy of the current values (see sse/values.h). It is one Redis hash with a field for each channel, and the
+/// copy's metadata in the field with the empty name. The version and the scan cursor in a CopyAnswered start with the
+/// server's run ID, because they are meaningless to another server process. Owned by the plugin; lives on the control
+/// thread.
 class ValueHash {
  public:
   ValueHash(Host& host, const RedisConfig& config);
@@ -23,7 +24,8 @@ class ValueHash {
   /// Uses `session` from now on; null means that Redis is unreachable. Pass a session only once the journal has caught
   /// up with that server's log, so that the node learns of a failover before it saves.
   void use(std::shared_ptr<Session> session, const Tag& log);
-  /// Whether the saved copy may lack old events. See CopyLagChanged, which also defines the initial value.
+  /// Whether the saved copy may lack events that are already old, in which case the log must not evict by age. Until
+  /// the first CopyLagChanged, this is true if the node keeps current values.
   [[nodiscard]] bool lags() const { return lags_; }
 
  private:

@@ -54,7 +54,8 @@ while at < #ARGV do
     if ARGV[at + 3] == 'delete' then retireList(ARGV[at + 4], last + 1) end
     if ARGV[at + 3] == 'pack' and state.format == '1' then
       state.format = '2'
-      -- Running nodes of older versions check the tag after each read, so they stop before this pack.
+      -- Running nodes of older versions cannot read packs. They check the epoch in the field `tag` after each read, so
+      -- this suffix makes them stop before the pack.
       redis.call('HSET', head, 'format', state.format, 'tag', tag .. '+packs')
     end
     add(time, ARGV, at + 3, at + 2 + count)

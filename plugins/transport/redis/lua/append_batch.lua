@@ -1,8 +1,9 @@
---- Stores a batch, either whole or not at all. Arguments: format, epoch, maximum size of the log, number of events,
---- their tickets, the batch, and the number of *removals*. Three arguments follow for each removal: its index, its
---- channel, and the flags `d` (it deletes the channel), `m` (it may be stored at the memory limit if it frees memory)
---- and `e` (the channel has events in batches). Two follow for each idempotency key: its name, and the event's index as
---- a u16 followed by the key's content.
+--- Stores a batch (see batch.h), either whole or not at all. Arguments: format, epoch, maximum size of the log, number
+--- of events, the value of the field `by` that identifies their publishes, the batch, and the number of *removals*,
+--- which are events that delete a channel or remove a current value. Three arguments follow for each removal: its
+--- index, its channel, and the flags `d` (it deletes the channel), `m` (it may be stored at the memory limit if it
+--- frees memory) and `e` (the channel may have events in batches). Two follow for each idempotency key: its name, and
+--- the event's index as a u16 followed by the bytes that identify the event's content.
 ---
 --- Returns the number of the last event. If some events must not be stored, it stores none and returns pairs of an
 --- index and a reason: the number of the first event with the same key, 0 if that has a different content, or an error

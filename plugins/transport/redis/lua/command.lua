@@ -1,4 +1,4 @@
---- Runs its arguments as one command, regardless of format and epoch.
+--- Runs its arguments as one Redis command. Unlike the other scripts, it does not check the log's format or epoch.
 ---
 --#include lib/lease.lua
 

@@ -1,5 +1,5 @@
---- Reads and writes the blocks of the index. A block is named by the number after which it starts. Arguments: format,
---- epoch, and one of these operations:
+--- Reads and writes the channel index (see batch_index.h). Each *block* of the index covers a range of event numbers,
+--- and is named by the number after which it starts. Arguments: format, epoch, and one of these operations:
 ---
 --- - `list` returns the names of all blocks.
 --- - `read`, followed by name, offset and size of each part, returns the newest evicted number and then the parts.

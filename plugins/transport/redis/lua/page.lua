@@ -1,7 +1,8 @@
 --- Reads a page of older events, without those of deleted channels. Arguments: format, epoch, the number after which
 --- and the number up to which events are wanted, maximum count, whether only a small page is wanted, channels. Returns
---- the number up to which the page is complete, the newest evicted number, and the events. Returns an empty array if
---- the page is not small. The first and the last pack may have more events than were wanted.
+--- the number up to which the page is complete, the newest evicted number, and the events. Returns an empty array if a
+--- small page was wanted and this one is too large. The first and the last record may include events outside the range
+--- if they hold several chunks of a run.
 ---
 --#include lib/lease.lua
 --#include lib/common.lua
@@ -20,7 +21,7 @@ read('lost')
 local limit, missing = limitAtFailover(after, upto)
 local lost = missing and limit or nil
 upto = limit
--- Events after the boundary are in batches, which the read script handles.
+-- Events after the number `boundary` are in batches, which read.lua handles.
 if boundary then upto = math.min(upto, math.max(boundary, after)) end
 
 local function listedRecords()

@@ -1,10 +1,11 @@
 --- Returns the log's status, creates the log if there is none, and evicts some of what exceeds its limits.
 ---
 --- Arguments: format; the epoch and newest number that the node knows; the server's run ID; an epoch for a new log;
---- maximum age and size; how many of the newest events a starting node reads; whether the server has been a replica in
---- this run; after how many ms to sign again although nothing was stored; the run IDs of servers that have handed over
---- all their writes; whether to switch the log to batches; whether a new log starts with batches; and a number after
---- which the log must have a hole, or an empty string.
+--- maximum age and size; how many of the newest events a starting node reads; whether the server has been a replica
+--- since it started; after how many ms to sign the log again (see "Detect a failover") although nothing was stored; the
+--- run IDs of servers that have handed over all their writes; whether to switch the log to batches; whether a new log
+--- starts with batches; and a number after which the log must have a *hole*, or an empty string. A hole is an entry
+--- that makes readers receive a gap.
 ---
 --- Redis::LogStatus describes the result.
 ---
@@ -29,7 +30,8 @@ local function try(step)
   step()
 end
 
--- Running nodes of older versions check the start of the tag after each read, so they stop before the first batch.
+-- Running nodes of older versions cannot read batches. After each read they check that the field `tag` starts with
+-- their epoch, so the prefix makes them stop before the first batch.
 local function switchToBatches(keysUntil)
   local batched = digits(last) .. ' ' .. digits(keysUntil)
   change('format', 3, 'tag', 'batches+' .. state.tag, 'batched', batched)
@@ -60,7 +62,7 @@ if tonumber(ARGV[14] or '') and state.tag == tag then
 end
 local function sign()
   local text = string.format('%s %s %d %d', run, state.tag, last, now())
-  pcall(redis.set_repl, redis.REPL_AOF)  -- other servers may not offer it
+  pcall(redis.set_repl, redis.REPL_AOF)  -- Redis-compatible servers may lack set_repl
   change('own', text)
   pcall(redis.set_repl, redis.REPL_ALL)
   change('signed', text)

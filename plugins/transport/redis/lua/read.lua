@@ -1,6 +1,7 @@
---- Reads events. Arguments: format, epoch, the numbers after which and up to which events are wanted, the end of the
---- reader's whole request or 0, and the flags `b` (read backward), `s` (scan all batches), `h` (report deletions) and
---- `l` (return an empty array instead of a large page). Without `s`, the wanted numbers follow in reading order.
+--- Reads events from batches (see batch.h). Arguments: format, epoch, the numbers after which and up to which events
+--- are wanted, the end of the reader's whole request or 0, and the flags `b` (read backward), `s` (scan all batches),
+--- `h` (report deletions) and `l` (return an empty array instead of a large page). Without `s`, the wanted numbers
+--- follow in reading order.
 ---
 --- Returns the two ends of the range that was read, the newest evicted number, the number up to which a failover has
 --- lost events, the items, and the deleted channels in them with the numbers of their deletions. An item is three
@@ -35,14 +36,14 @@ local function scan()
   while batch and batch.last > after and batch.first <= upto do
     local text, count = redis.call('GET', batch.key) or '', batch.last - batch.first + 1
     addItem(batch.last, count, text)
-    -- A missing batch also counts as work, because the node creates a hole for each of its events.
+    -- A missing batch also counts as work, because the node creates an EventKind::Hole for each of its events.
     work = work + math.max(#text, 16 * count) + channelWork
     if work >= allowance then return stopAt(batch.first, batch.last) end
     if backward then batch = batchUpTo(batch.first - 1) else batch = batchFrom(batch.last + 1) end
   end
 end
 
--- Returns false if the page is not small.
+-- Reads the events whose numbers are listed in the arguments. Returns false if the page is too large for the flag `l`.
 local function readListed()
   for i = 7, #ARGV do
     local number = tonumber(ARGV[i])
@@ -51,7 +52,7 @@ local function readListed()
       local offset, size = extentOf(batch, number)
       if only_small and work + (size or 0) > 65536 then return false end
       local record = offset and bytesAt(batch.key, offset, size)
-      -- Return an unreadable record as a batch with one event and no bytes, which the node decodes as a hole.
+      -- Return an unreadable record as a batch with one event and no bytes, which the node decodes as a lost event.
       if record and #record == size then addItem(number, 0, record) else addItem(number, 1, '') end
       if work >= maxWork then
         stopAt(number, number)

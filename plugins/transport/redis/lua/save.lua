@@ -1,7 +1,7 @@
 #!lua flags=allow-oom
---- Stores current values, unless another node has saved first. Arguments: format, epoch, key of the hash, the state
---- that the hash must have, and pairs of a name and a row. An empty row deletes its name. Returns 1 if the values were
---- stored, or 0 if the state differs.
+--- Stores current values, unless another node has saved first. Arguments: format, epoch, key of the hash, the expected
+--- state record (the metadata in the field with the empty name), and pairs of a field name and its value. An empty
+--- value deletes the field. Returns 1 if the values were stored, or 0 if the state record differs.
 ---
 --- Publishes stop at maxmemory, but values that were accepted before must still be saved, hence `allow-oom`. Otherwise
 --- the log could evict them, and nothing would expire by age while they wait.

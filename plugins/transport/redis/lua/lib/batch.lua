@@ -2,7 +2,8 @@
 
 if state.tag ~= tag or not boundary then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
 
--- A failover's entry `hole` is treated as a batch whose string is missing, because both mean a gap.
+-- Returns the first and last event number and the key of the batch that a stream entry refers to. An entry of the kind
+-- `hole`, which marks a failover, is treated as a batch whose string is missing, because both mean a gap.
 local function describe(entry)
   if not entry then return nil end
   local first = firstNumber(entry)
@@ -32,7 +33,7 @@ local function extentOf(batch, number)
   if from > 0 and from <= to then return from, to - from end
 end
 
--- Returns the names of the record at this offset, each followed by LF. An erased record has none.
+-- Returns the channel names of the record at this offset, each followed by LF. An erased record has none.
 local function namesAt(key, offset, size)
   local header = bytesAt(key, offset, math.min(size, 5))
   if #header < 5 then return '' end

@@ -1,5 +1,9 @@
 --- The start of every script that uses the log. `state` has the fields of the hash `head`, which the plugin's README
 --- describes.
+---
+--- The arguments `format` and `tag` are the newest storage format that the node supports, and the epoch that it
+--- follows. A *record* is an entry of the Redis stream `log`, and its *texts* are its alternating field names and
+--- values. A channel's *list* is a Redis list of its event numbers. batch.h describes *batches*.
 
 local log, head = KEYS[1], KEYS[2]
 local format, tag = tonumber(ARGV[1]), ARGV[2]

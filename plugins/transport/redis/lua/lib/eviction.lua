@@ -1,5 +1,6 @@
---- Functions that remove events from the log in bounded steps. common.lua defines the units of `allowance`. Functions
---- that work in steps return true if there may be more to remove.
+--- Functions that remove events from the log in bounded steps. `allowance` limits the work of a step, in the units of
+--- `work` in common.lua, which also defines the terms used here. Functions that work in steps return true if there may
+--- be more to remove.
 
 local function keyBytes() return (state.keys_new or 0) + (state.keys_old or 0) end
 
@@ -7,8 +8,8 @@ local function keyBytes() return (state.keys_new or 0) + (state.keys_old or 0) e
 -- be evicted early. They are charged at most half of the limit, so that they never displace all events.
 local function roomForEvents(largest) return largest - math.min(keyBytes(), largest / 2) end
 
--- The idempotency keys of batches are in two hashes. When the new one has been in use for a key's lifetime, all keys in
--- the old one have expired.
+-- Expires the idempotency keys of batches, which are in the hashes `new` and `old`. When the new one has been in use
+-- for a key's lifetime, all keys in the old one have expired.
 local function rotateKeys()
   if keyBytes() == 0 or math.abs(now() - (state.keys_since or 0)) < keyLifetime then return end
   local new, old = keyOf('keys', 'new'), keyOf('keys', 'old')
@@ -18,7 +19,8 @@ local function rotateKeys()
   redis.call('HSET', head, 'keys_new', '0', 'keys_old', state.keys_old, 'keys_since', digits(now()))
 end
 
--- Queues a deleted channel's list for `erase`, because a long one takes time. Returns false if the channel has none.
+-- Queues a deleted channel's list of event numbers for `erase`, because erasing many events takes several steps.
+-- Returns false if the channel has no list.
 local function retireList(channel, number)
   local list = keyOf('c', channel)
   if redis.call('EXISTS', list) == 0 then return false end
@@ -27,7 +29,8 @@ local function retireList(channel, number)
   return true
 end
 
--- Deletes the string of a batch or a block. `length` applies if the string is already gone.
+-- Deletes the string of a batch or an index block, and subtracts its memory from the log's size. If the string is
+-- already gone, `length` is used as its size.
 local function dropString(key, length)
   local stored = redis.call('STRLEN', key)
   redis.call('DEL', key)
@@ -39,7 +42,8 @@ local function dropBlock(name)
   redis.call('DEL', keyOf('block', name))
 end
 
--- If an operator has trimmed the stream, the strings of its batches remain. `cleanUp` deletes them.
+-- If an operator has trimmed the stream, the strings of the trimmed batches remain as *orphans*. This records where
+-- they start, so that `cleanUp` deletes them.
 local function noteOrphans(oldest)
   if boundary and tonumber(state.oldest or oldest) < oldest then redis.call('HSETNX', head, 'orphans', state.oldest) end
 end
@@ -49,7 +53,7 @@ end
 local function nextStart(number)
   local found = number <= boundary and boundary + 1 or math.huge
   for to in string.gmatch(redis.call('HGET', head, 'skipped') or '', '(%d+) ') do
-    -- After a failover, the entry `hole` takes one number.
+    -- After a failover, the first number belongs to the entry `hole` that marks it, so try both possible starts.
     for start = to + 2, to + 1, -1 do
       if start > number then found = math.min(found, start) end
     end

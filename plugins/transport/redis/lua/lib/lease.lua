@@ -1,4 +1,6 @@
---- In a Redis Cluster, the last argument is the end of the session's lease, in ms by the server's clock.
+--- In a Redis Cluster, rejects a script that arrives after the session's *lease* has expired. The lease is a deadline
+--- that a node can extend only while the log's hash slot is not being migrated (see session.h). It is passed as the
+--- last argument, in ms by the server's clock.
 
 if KEYS[3] then
   local time = redis.call('TIME')

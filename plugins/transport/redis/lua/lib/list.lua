@@ -1,4 +1,4 @@
---- Merges the lists of several channels, for the scripts that read a log without batches.
+--- Merges several channels' lists of event numbers, for the scripts that read a log without batches.
 
 if state.tag ~= tag then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
 
@@ -44,6 +44,6 @@ local function listedNumbers(first, bound, direction)
   end
 end
 
--- How far to read beyond the last wanted number. A pack is stored under the number of its last event, so a pack with a
--- higher number may begin with wanted events.
+-- How far to read beyond the last wanted number. A pack (several chunks of a run in one record) is stored under the
+-- number of its last event, so a pack with a higher number may begin with wanted events.
 local beyond = state.format == '1' and 0 or mostPieces - 1
