@@ -6,7 +6,8 @@
 namespace sse::relay {
 namespace {
 
-/// Raises the number of `id.origin` in `ids`, which are sorted by epoch.
+/// Raises the entry for the epoch of `id` in the version vector `ids` to at least `id.number`. `ids` is sorted by
+/// epoch.
 void raiseIn(std::vector<Identity>& ids, const Identity& id) {
   const auto found = std::ranges::lower_bound(ids, id.origin, {}, &Identity::origin);
   if (found == ids.end() || found->origin != id.origin) {
@@ -27,7 +28,8 @@ bool VectorFeed::want(const Frame& frame, Hello& theirs) {
   if (want == nullptr || answering_) return false;
   runs_ = theirs.runs;
   const Tag own = journal_.tag();
-  // The order matters: an own event published between these two calls lies after `now`, but is included in `versions`.
+  // The order matters: an event that this node publishes between these two calls lies after `now`, but is included in
+  // `versions`.
   const auto now = journal_.checkpoint();
   const auto versions = journal_.versions();
   const auto own_head = highestOf(versions, own);

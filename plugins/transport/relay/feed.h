@@ -41,8 +41,8 @@ class Feed {
  public:
   virtual ~Feed() = default;
 
-  /// Handles the peer's Want. Returns false if `frame` is not a Want, or none is allowed now. A v1 Want sets
-  /// `theirs.age`.
+  /// Handles the peer's Want. Returns false if `frame` is not a Want, or none is allowed now. In sse-relay/1, the Want
+  /// carries the peer's uptime, which is stored in `theirs.age`.
   virtual bool want(const Frame& frame, Hello& theirs) = 0;
   /// Returns the next frames, or nothing if there is no more to send. After an empty batch, call it again.
   virtual std::optional<Batch> next() = 0;
@@ -58,10 +58,11 @@ class Feed {
 
   std::uint64_t cursor_ = 0;
   bool answering_ = false;
-  bool runs_ = false;  ///< the peer's Hello::runs
+  bool runs_ = false;  ///< the peer can decode Loss::grown and Checkpoint::own_number (Hello::runs)
 };
 
-/// The feed of sse-relay/2.
+/// The feed of the protocol sse-relay/2, whose frames are described in WIRE.md. A Want carries the peer's version
+/// vector. A Caught frame ends the response, and states up to which numbers all events were sent or reported as lost.
 ///
 /// For example, this node is `a`, and has evicted events 42 and 44 of `news`. It responds to `Want{have {a: 41}}` with:
 ///   Lost{news, 44}   Events{43 in orders, 45 in news}   checkpoints   Caught{a: 45}   Events{46} …
@@ -93,7 +94,7 @@ class VectorFeed final : public Feed {
   Caught caught_;
   CheckpointQueue checkpoints_;          ///< still to be sent
   std::map<Tag, std::uint64_t> handed_;  ///< for each node, the position after its last queued checkpoint
-  std::uint64_t own_lost_ = 0;           ///< highest own number reported as lost, until a Caught covers it
+  std::uint64_t own_lost_ = 0;           ///< this node's newest event reported as lost, until a Caught covers it
 };
 
 }  // namespace sse::relay

@@ -25,7 +25,7 @@ class Handover {
   /// Publishes ValueHandoverChanged if the node is stopping and there is a change or progress. Call it on each tick,
   /// when the node's state changes, and when a peer requests values.
   void update();
-  /// Logs it if the node exits with values that no successor has. Call it when the relay stops.
+  /// Logs a message if the node exits with values that no successor has. Call it when the relay stops.
   void logOutcome() const;
 
  private:
@@ -39,7 +39,7 @@ class Handover {
   bool had_peer_ = false;
   bool complete_ = false;  ///< stays true if the successor stops later, since it then does its own handover
   ValueHandoverChanged published_;
-  std::uint64_t published_steps_ = 0;  ///< sum of Outbound::steps of the successors that were still copying
+  std::uint64_t published_steps_ = 0;  ///< sum of the progress counters of the successors that were still copying
 };
 
 }  // namespace sse::relay

@@ -88,8 +88,8 @@ void Inbound::mergeValues(const ValuePage& page) {
   if (!std::exchange(values_.has_ended, true)) owner_.onCaught(Scope::Own, {});
 }
 
-/// Reports progress with an empty PeerEvents, because a starting node delays its readiness while parts of a sync
-/// arrive.
+/// Publishes an empty PeerEvents to signal that the sync is making progress. A starting node delays its readiness for
+/// as long as such messages arrive.
 void Inbound::extendStartup() {
   if (hub_.starting()) hub_.host.bus().publish(PeerEvents{theirs_.name, {}, {}, true});
 }
@@ -125,8 +125,8 @@ bool Inbound::take(Frame& frame, const std::shared_ptr<const void>& storage) {
 
 void Inbound::takePresence(Present present) {
   auto& change = present.change;
-  // A whole list replaces all of the peer's clients, but may span several frames. Collect them until the last frame,
-  // which has the ticket, so that the node never sees a partial list.
+  // A full presence list (`whole`) replaces all of the peer's clients, but may span several frames. Collect them until
+  // the last frame, the only one with a nonzero `ticket`, so that the node never sees a partial list.
   if (partial_list_ && !change.whole) {
     std::ranges::move(change.here, std::back_inserter(partial_list_->here));
     std::ranges::move(change.gone, std::back_inserter(partial_list_->gone));

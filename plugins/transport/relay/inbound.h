@@ -14,8 +14,9 @@ namespace sse::relay {
 
 /// An inbound link: this node has connected to a peer, and receives its events.
 ///
-/// After the handshake, the link waits until Syncs decides what to request. Received events are published on the bus in
-/// order, and acknowledged after each read. Owned by a Member, one for each connection; lives on the control thread.
+/// After the handshake, the link waits until Syncs decides what to request. A request for events is a *Want* frame;
+/// WIRE.md describes all frames. Received events are published on the bus in order, and acknowledged after each read.
+/// Owned by a Member, one for each connection; lives on the control thread.
 class Inbound : public LinkOwner {
  public:
   /// Why a link has ended.
@@ -56,7 +57,8 @@ class Inbound : public LinkOwner {
   void wantValues();
   /// Notifies the peer that this node is stopping, if the peer understands that.
   void announceStop();
-  /// Requests the peer's counts for some channels. The result is published as PeerCounted.
+  /// Requests the peer's statistics, including some channels' subscriber counts. The result is published as
+  /// PeerCounted.
   void count(const PeerCountsWanted& asked);
   /// Checks the timeouts, and sends a ping if the link is idle.
   void tick(Clock::time_point now);
@@ -72,7 +74,7 @@ class Inbound : public LinkOwner {
   [[nodiscard]] bool takesMoreWants() const { return version_ != kReleasedVersion; }
   [[nodiscard]] const ValuePass& valuePass() const { return values_; }
   [[nodiscard]] const Hello& peer() const { return theirs_; }
-  /// How much older the peer is than this process, if it has reported its age.
+  /// How much longer the peer's process has been running than this one, if the peer has reported its uptime.
   [[nodiscard]] std::optional<Duration> olderBy() const { return older_by_; }
   /// The peer's version vector in its newest checkpoint, sorted by epoch.
   [[nodiscard]] const std::vector<Identity>& held() const { return held_.highest; }
@@ -80,7 +82,7 @@ class Inbound : public LinkOwner {
   [[nodiscard]] const std::vector<Identity>& heldFirst() const { return held_first_; }
 
  protected:
-  /// Changes the Hello before it is sent.
+  /// Lets a subclass change this node's handshake frame before it is sent.
   virtual void introduce(Hello& /*ours*/) {}
   virtual void sendWant(const Want& want) { link_.say(want); }
   /// Handles a frame of the response to a Want. Returns false for any other frame.
@@ -122,7 +124,7 @@ class Inbound : public LinkOwner {
   Checkpoint held_;
   std::vector<Identity> held_first_;
   ValuePass values_;
-  std::optional<PresenceChange> partial_list_;  // the parts of a whole list, until its last part arrives
+  std::optional<PresenceChange> partial_list_;  // collects a full presence list until its last frame arrives
   Ack handed_;
   std::uint64_t acked_ = 0;  // the event count in the last Ack
 };

@@ -14,7 +14,7 @@ namespace sse::relay {
 /// All links of a node. Each peer has two: the inbound link of its Member, and an outbound link. The class Peers adds
 /// and removes them, and Syncs and Progress use them. Lives on the control thread.
 struct Links {
-  std::map<std::string, std::unique_ptr<Member>> members;  ///< by the key of PeerAdded
+  std::map<std::string, std::unique_ptr<Member>> members;  ///< by PeerAdded::key, which discovery assigns
   std::vector<std::unique_ptr<Outbound>> outbound;
 
   /// The members that have an inbound link now.

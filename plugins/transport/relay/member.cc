@@ -147,7 +147,8 @@ void Member::foundOriginal(Dialed dialed) {
   if (fresh) owner_.onChanged();
 }
 
-/// It is not yet a failure if the original node closes an idle connection, because another process may be replacing it.
+/// Handles the end of a connection to an original node. It is not yet a failure if that node closes an idle connection,
+/// because another process may be replacing it.
 void Member::onEnded(End end, const std::string& reason) {
   if (closed_) return;
   if (end == End::Broken) return broken(reason, false);

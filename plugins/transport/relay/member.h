@@ -42,9 +42,9 @@ class Member final : private Inbound::Owner, private PosterOwner {
     virtual ~Owner() = default;
     /// True if another member has a link to the process `tag`.
     [[nodiscard]] virtual bool isLinked(const Tag& tag) const = 0;
-    /// The member has a new inbound link, which waits for its Want.
+    /// The member has a new inbound link, on which no events have been requested yet.
     virtual void onUp(Member& member) = 0;
-    /// See Inbound::Owner::onCaught.
+    /// The peer has completed its response to a request for events, and has sent everything up to `reached`.
     virtual void onCaught(Scope scope, const std::vector<Identity>& reached) = 0;
     /// A connection attempt has failed, or the link has closed.
     virtual void onDown(Member& member) = 0;
@@ -89,13 +89,13 @@ class Member final : private Inbound::Owner, private PosterOwner {
   [[nodiscard]] Kind kind() const { return kind_; }
   /// Null unless the state is Up.
   [[nodiscard]] Inbound* inbound() const { return state_ == State::Up ? inbound_.get() : nullptr; }
-  /// Null unless the member was found to be an original node.
+  /// The object that forwards events to an original node via HTTP POST. Null unless the member is such a node.
   [[nodiscard]] Poster* poster() const { return poster_.get(); }
   /// The name that the peer has reported, or else its name from discovery, or else its key.
   [[nodiscard]] std::string name() const;
   /// The IP address in the format of canonicalAddress, or empty until the host name is resolved.
   [[nodiscard]] const std::string& numeric() const { return numeric_; }
-  /// The peer's Hello from the last connection.
+  /// The peer's handshake frame from the last connection.
   [[nodiscard]] const Hello& peer() const { return theirs_; }
   /// When the connection was made.
   [[nodiscard]] Clock::time_point since() const { return since_; }

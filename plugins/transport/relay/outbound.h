@@ -44,9 +44,11 @@ class Outbound final : private LinkOwner {
   void tick(Clock::time_point now, const Checkpoint& checkpoint);
   /// Sends a checkpoint of this node, after the frames that are already queued.
   void tell(const Checkpoint& checkpoint);
-  /// Sends a presence update, which lists the clients that have joined or left this node.
+  /// Sends a presence update, which lists the clients that have joined or left this node. `ticket` is the update's
+  /// sequence number, which the peer acknowledges.
   void tell(std::uint64_t ticket, const PresenceChange& change);
-  /// Sends a lookup if it is addressed to this peer, unless the peer does not support lookups or is far behind.
+  /// Sends a lookup (an operator's query to all nodes, or a response to one) if it is addressed to this peer, unless
+  /// the peer does not support lookups or is far behind.
   void tell(const LookupSent& lookup);
   /// Asks the peer to copy the current values now, because this node accepts no more publishes.
   void beginHandover();

@@ -157,7 +157,8 @@ void Progress::tellHeld() {
 }
 
 /// Reports to the journal how far the peers have read, so that it keeps their unread events. Once a disconnected peer
-/// is no longer awaited (see Member::awaited), it receives only the remaining history when it returns.
+/// is no longer expected to reconnect soon (see Member::awaited), it receives only the remaining history when it
+/// returns.
 void Progress::tellFed() {
   const auto now = hub_.host.loop().now();
   auto least = hub_.host.journal().head();

@@ -34,17 +34,19 @@ class Progress {
   /// addresses.
   void left(const Tag& tag);
 
-  /// Publishes ReachChanged and PeersAcknowledged, if they have changed.
+  /// Reports whether this node is cut off from all peers (ReachChanged), and up to which position the peers have
+  /// acknowledged its events (PeersAcknowledged). Each is published only if it has changed.
   void tellAcknowledged();
-  /// Publishes PeersHold, if it has changed. Call it when a link comes up: the last report did not cover that peer.
+  /// Reports which events all connected peers have (PeersHold), if that has changed. Call it when a link comes up,
+  /// because the last report did not cover that peer.
   void tellHeld();
-  /// Publishes PeersMissing, if it has changed.
+  /// Reports whether a peer has stopped reading without announcing that it leaves (PeersMissing), if that has changed.
   void tellMissing();
-  /// Calls Journal::fed, if its arguments have changed.
+  /// Reports to the journal how far the peers have read (Journal::fed), if that has changed.
   void tellFed();
   /// Sends a presence update to the peers.
   void sendPresence(const PresenceChanged& message);
-  /// Publishes PresenceHeld, if it has changed.
+  /// Reports the newest presence update that all connected peers have acknowledged (PresenceHeld), if it has changed.
   void tellPresenceHeld();
   /// True if a peer that discovery no longer lists is expected to return.
   [[nodiscard]] bool hasAbsentees() const { return absentees_.any(); }
@@ -62,13 +64,13 @@ class Progress {
   const Links& links_;
   Absentees absentees_;
   std::optional<std::uint64_t> cut_off_at_;  ///< the journal's head when this node last had no reading peer
-  bool lost_reader_ = false;                 ///< a former reader was missing during that partition
+  bool lost_reader_ = false;                 ///< a peer that used to read was missing while this node was cut off
   // The values that were reported last.
   std::optional<std::uint64_t> acknowledged_;
   std::optional<std::vector<Identity>> held_;
   std::optional<bool> missing_;
   std::pair<std::uint64_t, std::uint64_t> fed_;
-  std::uint64_t presence_sent_ = 0;  // ticket of the last presence update
+  std::uint64_t presence_sent_ = 0;  // sequence number of the last presence update
   std::uint64_t presence_held_ = 0;
   Clock::time_point lag_reported_;
 };

@@ -71,7 +71,8 @@ bool Syncs::knows(const Tag& epoch) const { return std::ranges::binary_search(ha
 
 bool Syncs::lively(Inbound& link) const { return hub_.host.loop().now() - link.link().heard() < kStalledAfter; }
 
-/// A node that has already started serving alone still copies the history from the first older peer that it meets.
+/// Whether to copy the whole history from this peer. A node that has already started serving alone still copies the
+/// history from the first older peer that it meets.
 bool Syncs::isSource(const Inbound& link) const {
   if (copied_ || link.peer().starting) return false;
   return hub_.starting() || (!knows(link.peer().tag) && link.olderBy().value_or(Duration(1)) > Duration::zero());
@@ -87,8 +88,9 @@ void Syncs::begin(Inbound& link) {
   link.want({Scope::Own, {{link.peer().tag, highestOf(have_, link.peer().tag)}}});
 }
 
-/// Whether this node may have forgotten `epoch`. Requesting such an epoch would report its old losses as new ones. An
-/// epoch that the peer learned of after the link was established cannot have been forgotten.
+/// Whether this node may have forgotten `epoch`, because it remembers at most kMaxEpochs. Requesting such an epoch
+/// would report its old losses as new ones. An epoch that the peer learned of after the link was established cannot
+/// have been forgotten.
 bool Syncs::isForgotten(const Inbound& link, const Tag& epoch) const {
   if (have_.size() < kCrowded || knows(epoch) || epoch == link.peer().tag) return false;
   return !link.caught() || highestOf(link.heldFirst(), epoch) > 0;

@@ -52,7 +52,7 @@ class Syncs {
   const Links& links_;
   std::vector<Identity> have_;            ///< this node's version vector, as of the last `look`
   std::vector<Tag> brought_;              ///< epochs of the peers with an active link, as of the last `look`
-  std::map<Tag, std::uint64_t> reached_;  ///< what peers have sent and the journal does not show yet
+  std::map<Tag, std::uint64_t> reached_;  ///< highest numbers received, by epoch, that are not in the journal yet
   Tag source_{};                          ///< the source of the first sync; valid while Hub::first_sync is set
   bool copied_ = false;                   ///< a first sync has ended, and its source had events
   bool running_ = false;                  ///< the last value published in SyncChanged

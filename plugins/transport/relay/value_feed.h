@@ -8,7 +8,8 @@
 namespace sse::relay {
 
 /// Responds to one peer's requests for current values, and infers from them how much the peer has copied. A peer sends
-/// a request only after it has merged the previous page, so each request acknowledges that page.
+/// a request only after it has merged the previous page, so each request acknowledges that page. A *pass* is a series
+/// of requests that continues until no further page remains.
 ///
 /// Owned by an Outbound, and used on the control thread.
 class ValueFeed {
@@ -34,7 +35,7 @@ class ValueFeed {
   std::uint64_t requests_ = 0;
   bool other_groups_ = false;
   bool handing_over_ = false;
-  bool sent_last_page_ = false;  ///< since `beginHandover`
+  bool sent_last_page_ = false;  ///< a pass has ended since `beginHandover`
   bool handed_over_ = false;
 };
 

@@ -6,7 +6,7 @@
 namespace sse::relay::released {
 namespace {
 
-constexpr std::size_t kFloorsPerFrame = 2048;  // channels and event ids together
+constexpr std::size_t kFloorsPerFrame = 2048;  // limit of channel names plus event IDs in one Floors frame
 
 /// Returns the position of the newest lost entry, or 0. If the journal reports a hole without a position, everything
 /// before the first retained entry counts as lost.
@@ -83,7 +83,8 @@ Batch Feed::finish() {
   return Batch(std::move(frames));
 }
 
-/// The floors are read after the last event, so that they cover the events that were evicted before they could be sent.
+/// Appends the next Floors frame, which lists lost ranges. The ranges are read from the journal after the last event,
+/// so that they cover the events that were evicted before they could be sent.
 void Feed::appendFloors(std::string& frames) {
   if (!floors_) floors_ = journal_.floors();
   auto& rest = floors_->channels;

@@ -11,7 +11,8 @@
 
 namespace sse::relay::released {
 
-/// The feed of sse-relay/1. The peer sends a single Want with a position, and the response depends on its scope:
+/// Decides what an outbound link sends in the protocol sse-relay/1, whose frames are defined in v1/wire.h. The peer
+/// sends a single request (Want) with a position, and the response depends on its scope:
 ///
 /// - Scope::Own: the events after that position, and then Filled. A Hole follows the retained events that precede it.
 /// - Scope::All: all events, then Floors with the lost ranges, then all checkpoints, and then Filled.
@@ -32,11 +33,11 @@ class Feed final : public relay::Feed {
   const Journal& journal_;
   Counters& counters_;
   bool wanted_ = false;
-  bool labels_ = false;  ///< the peer's Hello::Released::labels
+  bool labels_ = false;  ///< the peer can decode EventKind::Several and EventKind::Restricted
   Scope scope_ = Scope::Own;
   Checkpoint wanted_at_;
   std::vector<Identity> reached_;  ///< the version vector when the Want arrived
-  std::optional<Floors> floors_;   ///< the floors that are still to be sent
+  std::optional<Floors> floors_;   ///< the lost ranges that are still to be sent
   CheckpointQueue checkpoints_;    ///< the checkpoints that are still to be sent
 };
 

@@ -75,8 +75,9 @@ void Inbound::takeFloors(Floors floors) {
   }
 }
 
-/// Completes the Want. The number reached in the peer's own epoch is taken from its Hello, not from the checkpoint: the
-/// Hello has an event number, as other nodes know it, whereas the checkpoint has a position in the peer's journal.
+/// Handles the frame that ends the response to the Want. The highest number of the peer's own events is taken from its
+/// handshake (Hello), not from the checkpoint: the Hello has an event number, as other nodes know it, whereas the
+/// checkpoint has a position in the peer's journal.
 void Inbound::takeFilled(Filled filled) {
   Caught caught{true, {{peer().tag, peer().head}}};
   if (copy_) {

@@ -14,14 +14,15 @@
 
 namespace sse::relay::released {
 
-/// An inbound link to a v1 node. It publishes the same bus messages as a link of the current version.
+/// An inbound link to a *v1 node*, which uses the protocol sse-relay/1 (see v1/wire.h). It publishes the same bus
+/// messages as a link of the current version.
 ///
-/// A v1 node reports its losses after the events, but this node needs them first. The response to a Want with
-/// Scope::All is therefore buffered until it is complete, and discarded if the link breaks. If the buffer exceeds
-/// history.budget, its oldest events become a lost range.
+/// A v1 node reports its losses after the events, but this node needs them first. The response to a request for the
+/// whole history (a Want frame with Scope::All) is therefore buffered until it is complete, and discarded if the link
+/// breaks. If the buffer exceeds history.budget, its oldest events become a lost range.
 ///
-/// Among the peer's own events, a Hole follows the retained events that precede it. If the peer crashes between the
-/// two, the loss is not reported, just as between two v1 nodes.
+/// Among the peer's own events, a Hole frame, which reports a lost range, arrives after the retained events in that
+/// range. If the peer crashes between the two, the loss is not reported, just as between two v1 nodes.
 ///
 /// A v1 node does not send the ages of events. Events that it had before the Want may be old history, so their age is
 /// marked as unknown, unless the peer started recently and published them itself. Owned by a Member; lives on the

@@ -133,9 +133,9 @@ void openHello(Hello& ours) {
   ours.age = kReadsLabels + kReadsPresence;
 }
 
-/// A v1 node copies everything from a new peer, unless it knows the root of that peer's history. This node therefore
-/// names the v1 node itself as the root, so that the v1 node requests only this node's own events. The root is omitted
-/// only for a starting node, which needs the full copy.
+/// A v1 node copies everything from a new peer, unless it knows the *root* of that peer's history, which is the process
+/// in which that history began. This node therefore names the v1 node itself as the root, so that the v1 node requests
+/// only this node's own events. The root is omitted only for a starting node, which needs the full copy.
 void answerHello(Hello& theirs, Hello& ours) {
   const auto reads = std::exchange(theirs.age, std::nullopt).value_or(0);
   theirs.released.labels = (reads & kReadsLabels) != 0;

@@ -18,7 +18,7 @@ namespace sse::relay::released {
 struct Want {
   Scope scope = Scope::Own;
   std::uint64_t after = 0;                ///< a position in the sender's journal
-  std::optional<std::uint64_t> age = {};  ///< the receiver's age in ms, if the sender supports this field
+  std::optional<std::uint64_t> age = {};  ///< the receiver's uptime in ms, if the sender supports this field
 };
 
 /// Reports that the events of this epoch up to this number that have not arrived yet are lost, in any channel.
@@ -31,7 +31,8 @@ struct Filled {
   Checkpoint checkpoint;
 };
 
-/// In this version, events have no ages. Floors are sent in parts, after the events of Scope::All.
+/// The frames that are specific to this version. Its events carry no ages. Floors lists each channel's lost ranges, and
+/// is sent in parts after the events of a response with Scope::All.
 using Frame = std::variant<Want, Events, Hole, Filled, Floors>;
 
 /// Returns nothing if the frame is malformed.
