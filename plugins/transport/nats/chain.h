@@ -12,8 +12,8 @@
 
 namespace sse::nats {
 
-/// Writes a series of messages so that the last one is stored only if all others were, and none is stored after a later
-/// chain of another node. Owned by its sender; lives on the control thread.
+/// Writes a *chain*: a series of JetStream messages of which the last is stored only if all others were, and none is
+/// stored after a later chain of another node. Owned by its sender; lives on the control thread.
 ///
 /// Each message can be stored only at one expected sequence number. A chain is sent in three steps, each after the
 /// previous one is acknowledged: a *claim* that reserves the numbers, all messages except the last, and the last
@@ -51,7 +51,7 @@ class Chain {
   std::size_t awaited_ = 0;  ///< number of outstanding acknowledgements
   Done done_;
   Connection::Inbox acknowledgements_;
-  std::deque<Message> messages_;  ///< not sent yet
+  std::deque<Message> messages_;  ///< the messages that have not been sent yet
 };
 
 /// Stores empty messages at the sequence numbers in (`after`, `upto`], which an abandoned chain has claimed. [control]

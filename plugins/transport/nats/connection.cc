@@ -224,7 +224,7 @@ class Line {
   natsConnection* connection_ = nullptr;
   natsSubscription* feed_ = nullptr;
   natsSubscription* answers_ = nullptr;
-  int socket_ = -1;  ///< open until this object closes it, whatever the library does
+  int socket_ = -1;  ///< stays open until this object closes it, even if the library closes the connection
   std::string server_;
   std::string address_;
   std::optional<Watchdog> watchdog_;  ///< set only with TLS
@@ -233,7 +233,7 @@ class Line {
   std::function<void()> news_;
   std::deque<Message> waiting_;  ///< messages that wait for space in the library's buffer
   std::uint32_t interest_ = 0;
-  bool has_read_ = false;  ///< since the last `takeActivity`
+  bool has_read_ = false;  ///< the socket has been readable since the last `takeActivity`
   Registration watch_;
 };
 

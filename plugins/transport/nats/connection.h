@@ -21,7 +21,7 @@ struct Access {
   std::string password;
   std::string token;
   std::string credentials;  ///< JWT and seed, as the text of a .creds file
-  std::string ca;           ///< PEM text, as are the next two
+  std::string ca;           ///< the CA certificates; these, the client certificate and the key are PEM text
   std::string client_certificate;
   std::string client_key;
   bool tls = false;
@@ -33,6 +33,8 @@ class Line;
 /// One connection to one server. It never reconnects: after a failure the owner opens a new Connection, and therefore
 /// always knows which messages were in flight and have an unknown outcome. Owned by the plugin; lives on the control
 /// thread.
+///
+/// The *feed* is the JetStream consumer that delivers all newly stored events to this node (see feed.h).
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   /// The messages received since the last call of Handlers::arrived.

@@ -12,17 +12,17 @@
 namespace sse::nats {
 namespace {
 
-/// A page that waits for the deletions of its channels.
+/// A page that waits for the server to report which of its events' channels were deleted.
 struct PendingPage {
   EventBatch batch;
   std::vector<std::string> channels;
   DeletionFilter::Done done;
   std::size_t requests = 0;
   bool failed = false;
-  std::map<std::string_view, std::uint64_t> deletions = {};  ///< event numbers, by channel
+  std::map<std::string_view, std::uint64_t> deletions = {};  ///< the event number of each channel's deletion
   std::deque<std::string> names = {};                        ///< storage for shortened lists of channels
 
-  /// Returns false if the event is left in no wanted channel.
+  /// Removes the deleted channels from `event`. Returns false if none of the requested channels remains.
   bool removeDeleted(EventView& event) {
     if (event.more_channels.empty()) return true;
     std::string remaining;

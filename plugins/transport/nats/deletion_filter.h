@@ -13,7 +13,7 @@
 
 namespace sse::nats {
 
-/// Removes deleted channels from the events of a page. Owned by Pages. [control]
+/// Removes deleted channels from a *page*, a batch of older events read from JetStream. Owned by Pages. [control]
 ///
 /// A deletion replaces the messages on its channel's subject, but multi-channel events are stored on a shared subject
 /// and remain. Such an event is deleted in a channel if the next message on that channel's subject is a deletion.
@@ -31,12 +31,13 @@ class DeletionFilter {
   /// `asking` must outlive this object.
   explicit DeletionFilter(const Asking& asking) : asking_(asking) {}
 
-  /// The node follows a new log, and will `add` every deletion after the event `number`.
+  /// Call it when the node starts following a new event log. The caller must then `add` every deletion after the event
+  /// `number`.
   void beginAfter(std::uint64_t number);
   void add(std::string_view channel, std::uint64_t number);
 
-  /// Drops each event that is left in none of `channels`, which may be kEveryChannel. Calls `done` once,
-  /// possibly before it returns, unless the connection ends.
+  /// Removes the deleted channels from each event, and drops the events that then belong to none of `channels`, which
+  /// may contain kEveryChannel. Calls `done` once, possibly before it returns, unless the connection ends.
   void apply(EventBatch batch, const std::vector<std::string>& channels, Done done);
 
  private:

@@ -26,8 +26,8 @@ void Feed::enter(const Tag& log, std::uint64_t after) {
 }
 
 std::uint64_t Feed::restart(std::uint64_t stream_end) {
-  // Exclude the newest message: it may be a deletion that the server is still applying, which can move the new
-  // consumer.
+  // Exclude the newest message: it may be a deletion that the server is still applying, which can make the new consumer
+  // skip messages.
   trusted_upto_ = stream_end > 0 ? stream_end - 1 : 0;
   jump_ = 0;
   is_jump_taken_ = false;

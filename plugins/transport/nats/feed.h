@@ -58,7 +58,7 @@ class Feed {
     EventBatch events = {};
     std::vector<std::pair<Publish, Identity>> publishes = {};  ///< the publishes that these events came from
     std::vector<std::string> replies = {};  ///< flow control: the consumer awaits an empty message on each subject
-    bool marked = false;                    ///< a marker message says that the log's epoch may have changed
+    bool marked = false;                    ///< a marker message has arrived, which makes nodes recheck the epoch
   };
   /// Returns what has accumulated since the last call.
   News news();
@@ -83,7 +83,7 @@ class Feed {
   bool at_end_ = false;
   std::deque<std::pair<Place, Message>> waiting_;
   bool wants_first_ = false;
-  std::uint64_t trusted_upto_ = 0;  ///< deletions up to this number cannot have moved the consumer
+  std::uint64_t trusted_upto_ = 0;  ///< deletions up to this number cannot have made the consumer skip messages
   std::uint64_t jump_ = 0;          ///< the message that waits for `confirmJump`, or 0
   bool is_jump_taken_ = false;
   std::uint64_t asked_ = 0;    ///< the newest received number when `wants_first_` was set

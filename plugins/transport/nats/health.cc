@@ -10,8 +10,8 @@ constexpr Duration kSilence{3'500};        ///< timeout for a consumer, which se
 constexpr Duration kNext{2'000};           ///< interval between requests for the stream's state
 constexpr Duration kNoQuorumGrace{1'500};  ///< how long a stream may have no leader
 constexpr Duration kAnswer{4'500};         ///< timeout for a state request in a cluster
-constexpr Duration kBusy{8'000};           ///< the same for a single server; longer, as there is no alternative
-constexpr Duration kMaxBacklog{20'000};    ///< replaces kBusy while data keeps arriving
+constexpr Duration kBusy{8'000};  ///< timeout for a state request to a single server; longer, as there is no other
+constexpr Duration kMaxBacklog{20'000};  ///< replaces kBusy while data keeps arriving
 
 }  // namespace
 

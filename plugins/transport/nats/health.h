@@ -13,11 +13,11 @@ class Health {
 
   /// Resets the deadlines. Call it when a connection opens or closes.
   void begin(Time now);
-  /// The connection made progress: the consumer sent something, or the stream was found.
+  /// Records progress: the JetStream consumer sent something, or the stream was found.
   void hear(Time now) { heard_ = silent_since_ = now; }
   /// The time of the last progress.
   [[nodiscard]] Time heard() const { return heard_; }
-  /// Bytes of any kind have arrived, even if they do not complete a message.
+  /// Records that bytes of any kind have arrived, even if they do not complete a message.
   void onData(Time now) { data_at_ = now; }
 
   /// Records that a consumer was requested. If the stream is `replicated`, the cluster may assign the consumer to an
@@ -29,13 +29,13 @@ class Health {
   /// Resets the timeout for creating a consumer. Call it when the node has caught up.
   void settle() { timeout_ = kShort; }
 
-  /// True every two seconds while there is a consumer.
+  /// Whether it is time to poll the stream's state. Returns true every two seconds while there is a consumer.
   [[nodiscard]] bool isTimeToAsk(Time now);
   /// Records a request for the stream's state. Returns false if one is already outstanding.
   [[nodiscard]] bool ask(Time now);
-  /// Records the response to that request; `led` is StreamState::led. Returns false if no leader has responded for a
-  /// grace period. Servers that have lost their leader also respond, with stale state, so one such response is not yet
-  /// a failure.
+  /// Records the response to a request for the stream's state. `led` is true if the stream has a leader that is in
+  /// contact with a majority. Returns false if no leader has responded for a grace period. Servers that have lost their
+  /// leader also respond, with stale state, so one such response is not yet a failure.
   [[nodiscard]] bool answered(Time now, bool led);
 
   /// Whether a response or a message from the consumer has timed out.
@@ -46,7 +46,9 @@ class Health {
   static constexpr Duration kShort{750};
 
   Time heard_;
-  Time silent_since_;  ///< `heard_`, plus the time since then that a single server took to respond
+  /// When the consumer's timeout started. This is `heard_`, postponed by the time spent waiting for responses from an
+  /// unreplicated stream.
+  Time silent_since_;
   Time data_at_;
   Time followed_by_ = kNever;
   Time ask_at_ = kNever;

@@ -18,7 +18,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr std::int64_t kKeyLife = 120'000'000'000;  ///< how long an Idempotency-Key is remembered, in ns
-constexpr std::int64_t kNanoseconds = 1'000'000;    ///< per millisecond
+constexpr std::int64_t kNanoseconds = 1'000'000;    ///< nanoseconds per millisecond
 /// A replica counts as reachable if it was active within this many nanoseconds. Servers exchange heartbeats every
 /// second, and elect a new leader after 4 s.
 constexpr std::int64_t kRecent = 2'500'000'000;

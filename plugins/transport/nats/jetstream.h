@@ -32,8 +32,9 @@ struct StreamConfig {
 
 /// The state of a stream, as reported by a server.
 struct StreamState {
-  Tag log{};                ///< the epoch; changes whenever numbers may refer to different events
-  bool named = false;       ///< the description has the epoch; if not, `log` is a hash that may vary by server
+  Tag log{};  ///< the epoch; changes whenever sequence numbers may refer to different events
+  /// Whether the epoch is stored in the stream's description. If not, `log` is a hash that may vary by server.
+  bool named = false;
   std::uint64_t first = 0;  ///< the oldest sequence number that is still stored
   std::uint64_t last = 0;
   bool replicated = false;       ///< the stream has more than one replica
@@ -57,8 +58,8 @@ std::string newStream(const StreamConfig& settings, unsigned replicas);
 /// Returns a human-readable list of the relevant settings in which `stream` differs from one that the plugin creates.
 std::vector<std::string> differences(const StreamState& stream, const StreamConfig& settings);
 /// A request that changes only the stream's description. If the description has no epoch, it writes `stream.log`.
-/// Otherwise it writes a new epoch, because numbers refer to different events from now on. The new epoch is derived
-/// from `newest`, the last valid one, so nodes that do this concurrently write the same value.
+/// Otherwise it writes a new epoch, because sequence numbers refer to different events from now on. The new epoch is
+/// derived from `newest`, the last valid one, so nodes that do this concurrently write the same value.
 std::string renamed(const StreamState& stream, const Tag& newest);
 
 /// A request that creates the stream of current values. A `max_bytes` of 0 sets no limit.

@@ -43,7 +43,7 @@ Result<void> checkCreds(const std::string& text) {
   return invalid(kNotCreds);
 }
 
-/// A text that differs if any credential differs.
+/// Concatenates the credentials into one string, which callers compare to detect a change.
 std::string identityOf(const Access& access) {
   std::string identity = access.tls ? "tls" : "plain";
   for (const auto* part :

@@ -33,13 +33,14 @@ class Login {
 
   /// Rereads the credential files, and returns what the plugin's next connection must use. [control] [started]
   Access forNewConnection();
-  /// Call it when that connection is open. [control] [started]
+  /// Call it when the connection that uses the result of `forNewConnection` has opened. [control] [started]
   void onConnected();
   /// Prefers other servers to the one with this ID for the next connections. [control]
   void avoid(const std::string& server);
   [[nodiscard]] const std::vector<std::string>& servers() const { return access_.servers; }
 
-  /// Takes over the credentials in `settings`. The servers stay the same. [control] [started]
+  /// Loads the credentials in `settings`, and tests them if they have changed. The servers stay the same. [control]
+  /// [started]
   Result<void> reload(const Settings& settings);
   /// True from when the server has accepted new credentials until the next call of `forNewConnection`. [control]
   [[nodiscard]] bool needsReconnect() const { return needs_reconnect_; }
@@ -59,13 +60,14 @@ class Login {
   void cancelTest();
 
   Host& host_;
-  Access access_;                               ///< without the secrets and files; `tls` is for a tls:// server
+  /// The connection settings without secrets and file contents. `tls` is true only if a server URL starts with tls://.
+  Access access_;
   std::unique_ptr<credentials::TlsFiles> tls_;  ///< null for plain TCP
   std::unique_ptr<Secrets> secrets_;
   std::string in_use_;    ///< identifies the credentials of the plugin's connection
   std::string accepted_;  ///< identifies the credentials that a server accepted last
   bool needs_reconnect_ = false;
-  bool has_warned_ = false;          ///< that the new credentials do not work
+  bool has_warned_ = false;          ///< the failure of the new credentials has been logged
   std::optional<Lifetime> testing_;  ///< exists from the first test of new credentials until they are in use
   Registration retry_;
   StandingWarnings warnings_;

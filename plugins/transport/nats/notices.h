@@ -11,15 +11,15 @@
 
 namespace sse::nats {
 
-/// Carries notices between nodes as core NATS messages, on a subject outside any stream. The subject is used only if
-/// presence is enabled, so the NATS user otherwise needs no permission for it. Owned by the plugin; lives on the
-/// control thread.
+/// Carries *notices*, the short texts with which nodes share presence, as core NATS messages on a subject outside any
+/// stream. The subject is used only if presence is enabled, so the NATS user otherwise needs no permission for it.
+/// Owned by the plugin; lives on the control thread.
 ///
 /// A server that has rejected or ended a subscription does not restore it when the user gains the permission. The node
 /// therefore keeps resubscribing while it receives no notices, not even its own.
 ///
-/// Lookups use a second subject. A missing permission for it causes no warning, because the lookup itself reports the
-/// failure.
+/// *Lookups*, which are an operator's queries to all nodes and their responses, use a second subject. A missing
+/// permission for it causes no warning, because the lookup itself reports the failure.
 class Notices {
  public:
   Notices(Host& host, const std::string& stream);

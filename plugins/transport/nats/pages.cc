@@ -28,8 +28,9 @@ struct Page {
   std::size_t examined = 0;  ///< messages that were read for this page, including unwanted ones
 };
 
-/// Reads older events of some channels page by page, and keeps prefetched messages for the next page. Owned by Pages;
-/// lives on the control thread.
+/// Reads older events of some channels page by page, and keeps prefetched messages for the next page. It merges the
+/// messages of its *sources*, each of which prefetches one subject (see source.h). Owned by Pages; lives on the control
+/// thread.
 class Reader : public std::enable_shared_from_this<Reader> {
  public:
   /// Starts after number `after` of `log`. `asking` must outlive this object.
@@ -58,14 +59,15 @@ class Reader : public std::enable_shared_from_this<Reader> {
 
   const Asking& asking_;
   const std::vector<std::string> channels_;
-  std::vector<std::shared_ptr<Source>> sources_;            ///< the first reads the subject that channels share
+  /// The first source reads the subject of broadcasts and multi-channel events, or all subjects for kEveryChannel.
+  std::vector<std::shared_ptr<Source>> sources_;
   std::map<std::string, Source*, std::less<>> by_channel_;  ///< empty if a single source reads all channels
   StoredEvents events_;
   std::function<void(Page)> done_;
   std::uint64_t until_ = 0;
   std::uint64_t at_;            ///< all events up to this number have been returned or are in `events_`
   std::uint64_t lost_ = 0;      ///< the stream has dropped events up to here
-  std::uint64_t reported_ = 0;  ///< the value of Page::lost for the current page
+  std::uint64_t reported_ = 0;  ///< the end of the lost range that the current page reports, or 0
   std::uint64_t began_ = 0;     ///< the lowest number at which the last fetch started
   std::size_t open_ = 0;        ///< number of sources that are still fetching
   std::size_t looked_ = 0;      ///< messages examined for this page, including unwanted ones
@@ -199,9 +201,9 @@ namespace {
 constexpr std::size_t kLimit = 64;             ///< the kernel's limit of concurrent requests; it forgets older ones
 constexpr std::size_t kMaxKept = 32;           ///< maximum number of idle readers
 constexpr Duration kKept{5'000};               ///< idle readers are dropped this long after the last one was added
-constexpr std::uint64_t kCounted = 10'000;     ///< the size of the first range that a request with `last` reads
+constexpr std::uint64_t kCounted = 10'000;     ///< messages in the first range searched for the last N events
 constexpr std::uint64_t kRangeGrowth = 16;     ///< each further range is this many times as large
-constexpr std::size_t kMaxSkipped = 10'000;    ///< limit on the messages in those further ranges that do not count
+constexpr std::size_t kMaxSkipped = 10'000;    ///< the search stops after skipping this many messages in further ranges
 constexpr std::uint64_t kMinBisected = 1'000;  ///< if fewer messages of a range remain, all of them are read
 
 }  // namespace
@@ -289,8 +291,9 @@ void Pages::keep(std::shared_ptr<Reader> reader) {
   forget_ = asking_.loop.after(kKept, [this] { kept_.clear(); });
 }
 
-/// JetStream cannot read backwards. So the newest range of the log is read, and then older and larger ones until enough
-/// events are found. The server filters by subject, so the events of other channels are not read.
+/// Processes one page of a search for the last `wanted.last` events. JetStream cannot read backwards, so the newest
+/// range of the log is read, and then older and larger ones until enough events are found. The server filters by
+/// subject, so the events of other channels are not read.
 void Pages::count(std::uint64_t ticket, const Page& page) {
   auto& open = open_.at(ticket);
   auto& state = open.count;
@@ -301,7 +304,7 @@ void Pages::count(std::uint64_t ticket, const Page& page) {
   }
   const auto& wanted = open.wanted;
   const auto& layout = asking_.layout;
-  const auto counted = std::min(state.found.size() - found_before, page.examined);  // a pack has several events
+  const auto counted = std::min(state.found.size() - found_before, page.examined);  // one message may hold many events
   if (open.until != wanted.until) state.skipped += page.examined - counted;
   state.floor = std::max(state.floor, layout.sequenceOf(page.lost));
   const bool must_stop = state.skipped >= kMaxSkipped || !log_;
@@ -340,8 +343,8 @@ void Pages::finishCount(const Open& open) {
   report({.ticket = open.wanted.ticket, .upto = open.count.oldest - 1});
 }
 
-/// A request for the last event of all channels, with a bound beyond the known end, asks where the log ends. Events of
-/// every kind count for it.
+/// Finds the end of the event log. The node requests this as the last event of all channels, with an `until` beyond the
+/// known end. Unlike other searches for the last events, this one considers events of every kind.
 void Pages::askEnd(const OlderEventsWanted& wanted) {
   asking_.ask(asking_.api("STREAM.INFO"), "",
               [this, ticket = wanted.ticket, after = wanted.after](const Message& answer) {
@@ -351,8 +354,8 @@ void Pages::askEnd(const OlderEventsWanted& wanted) {
               });
 }
 
-/// Searches backward from `last`, and skips messages that are not events. The feed never delivers such a message to the
-/// node, so the node would wait for its number in vain.
+/// Searches backward from `last`, and skips messages that are not events. Such a message never reaches the journal, so
+/// the node would wait for its number in vain.
 void Pages::findEvent(std::uint64_t ticket, std::uint64_t first, std::uint64_t last) {
   if (last < first || !open_.contains(ticket)) return report({.ticket = ticket});
   asking_.ask(asking_.api("STREAM.MSG.GET"), messageAt(last), [=, this](const Message& answer) {
