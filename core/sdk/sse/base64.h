@@ -57,10 +57,10 @@ struct Alphabet {
   std::array<std::uint8_t, 256> values{};
 };
 
-inline constexpr Alphabet kStandard('+', '/');  ///< RFC 4648 4
-inline constexpr Alphabet kUrlSafe('-', '_');   ///< RFC 4648 5
+inline constexpr Alphabet kStandard('+', '/');  ///< RFC 4648 section 4
+inline constexpr Alphabet kUrlSafe('-', '_');   ///< RFC 4648 section 5
 
-/// RFC 4648 4, with padding and without line breaks. [any]
+/// Encodes as standard base64 (RFC 4648 section 4), with padding and without line breaks. [any]
 [[nodiscard]] inline std::string encode(std::string_view bytes) {
   auto text = kStandard.encode(bytes);
   return text.append((4 - text.size() % 4) % 4, '=');

@@ -14,8 +14,8 @@
 #include "sse/protocol.h"
 
 /// The interface for protocols that manage their own channels: they modify a channel depending on its current state,
-/// and read its events by number. To an `EventSource`, such a channel is a growing channel. Ordinary publish and PUT
-/// requests cannot write to it.
+/// and read its events by number. To an `EventSource`, such a channel looks like a channel with a run. Ordinary publish
+/// and PUT requests cannot write to it.
 ///
 /// A plugin handles a request as a chain of steps, each of which returns the next. Their callbacks run on the request's
 /// event loop, possibly in a later iteration, so they must not block and must copy the request data that they need. A

@@ -11,8 +11,9 @@
 /// Decides which plugin binaries can be loaded. The node and sse-plugin-check share these rules.
 namespace sse {
 
-/// The oldest SDK revision whose binaries of this kind still work. The types that auth, discovery, input and filter
-/// plugins can reach have a frozen layout; those of transports and protocols change between revisions. [any]
+/// Returns the oldest SDK revision whose plugin binaries of this kind still work. The SDK types that auth, discovery,
+/// input and filter plugins use have a fixed memory layout; those of transports and protocols change between
+/// revisions. [any]
 constexpr int minimumRevision(Kind kind) {
   switch (kind) {
     case Kind::Auth:
@@ -25,8 +26,8 @@ constexpr int minimumRevision(Kind kind) {
   return SSE_SDK_REVISION;
 }
 
-/// Returns why a plugin of this kind and build id cannot be loaded, and what to do about it. Returns nothing if it can
-/// be loaded. `build_id` may be nullptr. [any]
+/// Returns why a plugin of this kind cannot be loaded and what to do about it, or nullopt if it can be loaded.
+/// `build_id` names the SDK revision and toolchain that built the plugin (see build_id.h), and may be nullptr. [any]
 inline std::optional<std::string> incompatibilityOf(Kind kind, const char* build_id) {
   constexpr std::string_view kOwn = SSE_BUILD_ID;
   constexpr std::string_view kPrefix = "sdk";

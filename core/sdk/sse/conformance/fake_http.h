@@ -38,7 +38,7 @@ class FakeHttp {
     return true;
   }
 
-  /// For FakeHost.
+  /// Creates the HTTP client that FakeHost passes to the plugin. Its requests go to this mock.
   std::unique_ptr<HttpClient> client(Loop& loop) { return std::make_unique<Client>(*this, loop); }
 
  private:

@@ -39,7 +39,8 @@ std::optional<FilterResult> applyFilter(Filter& filter, const FilterCase& event)
   return applyFilter(filter, event.view(channels));
 }
 
-/// The result as text, without its digits, so that a timestamp or a counter makes no difference.
+/// Returns a result's *fingerprint*: its text without digits, so that results compare equal even if they contain a
+/// timestamp or a counter.
 std::string fingerprintOf(const std::optional<FilterResult>& result) {
   if (!result) return "an exception";
   if (!result->accepted) return "a rejection";
@@ -48,7 +49,8 @@ std::string fingerprintOf(const std::optional<FilterResult>& result) {
   return text;
 }
 
-/// Calls `inspect` with the result for each case, until the check fails.
+/// Passes each test event (a *case*; see filter_cases.h) to the filter and calls `inspect` with the result. Stops when
+/// the check fails.
 void inspectResults(Check& check, const Subject& subject,
                     const std::function<void(const FilterCase&, const FilterResult&)>& inspect) {
   Instance instance(check, subject);
