@@ -25,7 +25,7 @@ class Pattern {
   static Result<Pattern> url(std::string_view text);
   /// Returns Code::InvalidArgument if `text` is too long or not a URI Template with a variable.
   static Result<Pattern> uriTemplate(std::string_view text);
-  /// Parses the name that represents a pattern in a list of channels; see ChannelPattern.
+  /// Parses an encoded name, the form in which a pattern appears in a list of channels; see ChannelPattern.
   static Result<Pattern> read(std::string_view name);
   /// Like `read`, for a name that came from `name()` and is therefore valid.
   static Pattern named(std::string_view name) { return *read(name); }

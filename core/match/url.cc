@@ -47,7 +47,8 @@ std::optional<std::string> protocolOf(std::string_view text) {
   return lowered(text);
 }
 
-/// An IPv6 address must be in brackets, and is not converted to its compressed form.
+/// Returns the canonical host, or nullopt if it is invalid. An IPv6 address must be in brackets, and is not converted
+/// to its compressed form.
 std::optional<std::string> hostOf(std::string_view text, bool special) {
   if (text.starts_with('[')) {
     const auto fits = [](char c) { return hexDigit(c) >= 0 || c == ':' || c == '.'; };
@@ -92,7 +93,7 @@ int dotsOf(std::string_view segment) {
   return plain == "." ? 1 : plain == ".." ? 2 : 0;
 }
 
-/// `text` begins with a slash.
+/// Percent-encodes a path and resolves its `.` and `..` segments. `text` begins with a slash.
 std::string pathOf(std::string_view text, bool special) {
   const std::string_view slashes = special ? "/\\" : "/";
   std::vector<std::string> segments;
@@ -190,7 +191,7 @@ class Reader {
     return at < rest_.size() && (rest_[at] == '/' || (special_ && rest_[at] == '\\'));
   }
 
-  /// `user:password@host:port`
+  /// Parses the authority, `user:password@host:port`. Returns false if it is invalid.
   bool readPlace() {
     const auto end = std::min(rest_.find_first_of(special_ ? "/\\?#" : "/?#"), rest_.size());
     auto place = rest_.substr(0, end);

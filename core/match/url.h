@@ -26,7 +26,8 @@ struct Url {
 /// Parses an absolute URL, or one relative to `base`. Returns nullopt if it is invalid or its host is not ASCII. [any]
 [[nodiscard]] std::optional<Url> parseUrl(std::string_view text, const Url* base = nullptr);
 
-/// Returns true for http, https, ws, wss, ftp and file, whose URLs have a host and a path with segments. [any]
+/// Returns true for the protocols that the URL standard calls *special*: http, https, ws, wss, ftp and file. Their URLs
+/// have a host and a path with segments. [any]
 [[nodiscard]] bool isSpecial(std::string_view protocol);
 /// Returns the protocol's default port, or an empty string if it has none. [any]
 [[nodiscard]] std::string_view usualPort(std::string_view protocol);

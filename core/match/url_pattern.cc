@@ -173,7 +173,7 @@ class Parser {
     return type == TokenType::Name || type == TokenType::Regexp || type == TokenType::Asterisk;
   }
 
-  /// `{/page-:number.html}?`
+  /// Parses a group in braces and its modifier, such as `{/page-:number.html}?`.
   void readGroup() {
     take();
     auto before = takeText();
@@ -281,7 +281,8 @@ constexpr const char* kNames[] = {"protocol", "user", "password", "host", "port"
 
 std::optional<std::string>& at(UrlPattern::Parts& parts, Part part) { return parts[static_cast<std::size_t>(part)]; }
 
-/// An empty `protocol` stands for any special protocol.
+/// Compiles the pattern for one part of a URL. An empty `protocol` stands for any protocol that the URL standard calls
+/// special, such as https; see `isSpecial` in url.h.
 Result<Component> compile(Part part, std::string_view pattern, const std::string& protocol) {
   Component::Config config;
   if (part == Part::Hostname) config.delimiter = '.';
@@ -296,7 +297,7 @@ Result<Component> compile(Part part, std::string_view pattern, const std::string
   return Component::compile(pattern, config);
 }
 
-/// Returns true if the pattern matches any special protocol; see `isSpecial`.
+/// Returns true if the protocol pattern matches at least one of the URL standard's special protocols.
 bool fitsSpecial(const Component& protocol) {
   constexpr const char* kSpecial[] = {"http", "https", "ws", "wss", "ftp", "file"};
   return std::ranges::any_of(kSpecial, [&protocol](const char* each) { return protocol.matches(each); });
@@ -340,7 +341,8 @@ class Divider {
     return is(token, "/") || isSearch(token) || is(token, "#");
   }
 
-  /// The first token from `begin` on for which `fits` is true, or the end.
+  /// Returns the index of the first token from `begin` on that is outside braces and satisfies `fits`, or the index of
+  /// the End token if there is none.
   template <typename Fits>
   [[nodiscard]] std::size_t find(std::size_t begin, Fits fits) const {
     std::size_t depth = 0;
@@ -369,7 +371,7 @@ class Divider {
     takePath(next);
   }
 
-  /// `user:password@host:port`
+  /// Splits the authority, `user:password@host:port`, and continues with the parts after it.
   void takePlace(std::size_t begin) {
     const auto sign = find(begin, [this](std::size_t i) { return is(i, "@") || isPathOrBehind(i); });
     if (is(sign, "@")) {
@@ -468,7 +470,7 @@ Result<UrlPattern> UrlPattern::of(Parts parts, const Url* base) {
   auto& port = at(parts, Part::Port);
   if (port && !port->empty() && *port == usualPort(protocol)) port = "";
   UrlPattern pattern;
-  std::string kind;  // the protocol argument for `canonical`
+  std::string kind;  // the protocol whose rules canonicalize the other parts; empty for any special protocol
   for (std::size_t i = 0; i < kParts; ++i) {
     if (!parts[i] || *parts[i] == "*") continue;
     const auto part = static_cast<Part>(i);

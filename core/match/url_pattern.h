@@ -21,7 +21,9 @@ class Component {
  public:
   struct Config {
     char delimiter = 0;  ///< ends the text that a variable such as `:id` matches; 0 for none
-    char prefix = 0;     ///< belongs to the variable after it, so that `/books/:id?` matches `/books`
+    /// A character that becomes optional or repeated together with the variable after it. If it is `/`, then
+    /// `/books/:id?` matches `/books`.
+    char prefix = 0;
     /// Canonicalizes literal text. Returns nullopt if the text is not valid in this part of a URL.
     std::function<std::optional<std::string>(std::string_view text)> encode;
   };
