@@ -20,8 +20,8 @@ class PauseDetector {
 
   explicit PauseDetector(Clock::time_point now) : last_turn_(now) {}
 
-  /// Call at the start of each turn. `idle`: no descriptor is ready, and the previous turn left no work. Returns the
-  /// length of the pause that precedes this turn, or zero.
+  /// Call at the start of each turn. Set `idle` if no file descriptor is ready and the previous turn left no work.
+  /// Returns the length of the pause that precedes this turn, or zero.
   Duration beginTurn(Clock::time_point now, bool idle) {
     const auto elapsed = now - last_turn_;
     last_turn_ = now;
