@@ -7,13 +7,13 @@
 #include "presence/presence.h"
 #include "sse/presence.h"
 
-/// The presence events that subscribers receive. [any]
+/// Formats and parses the presence events that subscribers receive. A *move* is a client's join or leave. [any]
 namespace sse::presence {
 
-/// The complete `clients` event, which has no id.
+/// Returns the SSE text of the `clients` event, which lists a channel's clients. The event has no ID.
 [[nodiscard]] std::string listEvent(std::string_view channel, const Roster::Page& list);
 
-/// `client-joined` or `client-left`.
+/// Returns the event name, `client-joined` or `client-left`.
 [[nodiscard]] std::string_view moveName(const Move& move);
 /// Returns the data of the `client-joined` or `client-left` event.
 [[nodiscard]] std::string moveData(const Move& move);

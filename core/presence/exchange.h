@@ -21,7 +21,7 @@
 
 namespace sse::presence {
 
-/// A presence update that a node broadcasts if the transport has no direct links between nodes. In JSON:
+/// A *notice* is a presence update that a node broadcasts if the transport has no direct links between nodes. In JSON:
 ///   {"by": "0a1b2c3d", "number": 17, "here": [["room/1", "ann", 1766394187]]}
 struct Notice {
   Tag by{};                              ///< the sending node
@@ -101,8 +101,10 @@ class Exchange {
 
   const Parts parts_;
   std::map<Tag, Peer> peers_;
-  std::uint64_t number_ = 0;                                  ///< number of this node's newest notice
-  std::deque<std::pair<std::uint64_t, std::uint64_t>> open_;  ///< notice numbers and tickets of unacknowledged changes
+  std::uint64_t number_ = 0;  ///< number of this node's newest notice
+  /// Local changes that some peer has not acknowledged yet. Each pair holds the number of the change's last notice and
+  /// the sequence number that Presence gave the change (its ticket).
+  std::deque<std::pair<std::uint64_t, std::uint64_t>> open_;
   Clock::time_point begun_{};
   Clock::time_point returned_{};  ///< when this node last received one of its own notices
   int unheard_ = 0;               ///< heartbeats sent since `returned_`

@@ -9,7 +9,7 @@ namespace sse::presence {
 FirstLists::FirstLists(Bus& bus, Loop& control, std::function<void()> changed)
     : control_(control), changed_(std::move(changed)) {
   subscriptions_.push_back(bus.subscribe<LinkChanged>([this](const LinkChanged& link) {
-    // A link without a key is the one over which the peer reads from this node, so no list arrives on it.
+    // An empty key denotes an outbound link, over which the peer reads from this node. No list arrives on it.
     const bool inbound = !link.key.empty() && link.tag != Tag{};
     if (inbound && link.state == LinkChanged::State::Connected && !arrived_.contains(link.tag))
       awaited_.insert(link.tag);

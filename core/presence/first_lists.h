@@ -21,8 +21,8 @@ class FirstLists {
   /// How long a node that is otherwise ready waits for the lists. Versions without presence never send one.
   static constexpr Duration kTimeout{1'000};
 
-  /// Calls `changed` when an awaited list arrives, and at the timeout. Construct it after Presence, so that the roster
-  /// has a list before it is reported here.
+  /// Calls `changed` when an awaited list arrives, and at the timeout. Construct it after Presence, so that Presence
+  /// has already stored a list when `changed` reports its arrival.
   FirstLists(Bus& bus, Loop& control, std::function<void()> changed);
 
   /// Whether the node still has to wait. Call it only when nothing else delays the start: the timeout runs from the
@@ -33,7 +33,7 @@ class FirstLists {
   Loop& control_;
   std::function<void()> changed_;
   std::set<Tag> awaited_;
-  std::set<Tag> arrived_;  ///< links are reported repeatedly, but each peer is waited for once
+  std::set<Tag> arrived_;  ///< peers whose list has arrived; a repeated LinkChanged must not restart the wait for them
   Registration timeout_;
   bool timed_out_ = false;
   std::vector<Registration> subscriptions_;

@@ -36,7 +36,7 @@ class Hook final : public Watcher {
     std::string secret;
     std::string ca_file;
     Duration timeout;
-    std::size_t max_reported;  ///< presence.events
+    std::size_t max_reported;  ///< joins and leaves are not sent for channels with more clients (presence.events)
   };
   /// Validates the settings without opening a connection. `host` and `presence` must outlive the hook.
   static Result<std::unique_ptr<Hook>> create(Host& host, const Presence& presence, Settings settings);

@@ -115,8 +115,9 @@ std::size_t Roster::size() const {
 namespace {
 
 constexpr Duration kPollInterval{250};
-constexpr std::int64_t kLatelyS = 60;  ///< a client in a peer's full list is a new join up to this age, in seconds
-constexpr Duration kAgain{1'000};      ///< delay before retrying moves that could not be published
+/// A client that first appears in a peer's full list counts as a new join if it joined at most this many seconds ago.
+constexpr std::int64_t kLatelyS = 60;
+constexpr Duration kAgain{1'000};  ///< delay before retrying moves that could not be published
 
 bool isTooLong(const PresentClient& client) {
   return client.channel.size() > 2048 || client.client.size() > 256 || client.about.size() > 8192;
@@ -351,8 +352,8 @@ void Presence::take(const PeerPresence& message) {
   clients_.set(static_cast<std::int64_t>(roster_.size()));
 }
 
-/// The peer has already published its clients' joins. They are published again only if this node published their leaves
-/// while the peer was lost.
+/// Applies a peer's full client list. The peer has already published its clients' joins. They are published again only
+/// if this node published their leaves while the peer was lost.
 void Presence::replace(const Tag& node, const std::vector<PresentClient>& clients) {
   const auto now = parts_.control.now();
   const auto forgotten = forgotten_.extract(node);
@@ -387,7 +388,7 @@ bool Presence::hasSenior(Clock::time_point since) const {
 }
 
 void Presence::take(const LinkChanged& message) {
-  // A link without a key is the one over which the peer reads from this node, so it delivers no updates here.
+  // An empty key denotes an outbound link, over which the peer reads from this node. No updates arrive on it.
   if (message.key.empty() || message.tag == Tag{}) return;
   if (message.state == LinkChanged::State::Connected) link(message.tag);
   if (message.state == LinkChanged::State::Broken) lose(message.tag, parts_.control.now());

@@ -26,8 +26,8 @@ namespace sse::presence {
 /// The clients that are present on all nodes. A client may have streams on several nodes, and is present as long as any
 /// of them lists it. Owned by Presence and guarded by its own mutex. [any]
 ///
-/// Entries of protocol plugins (PresentClient::about) are stored separately, because permission to read a channel must
-/// not expose a protocol's private data.
+/// A *protocol entry* is a client that a protocol plugin has reported with its own data (PresentClient::about). Such
+/// entries are stored separately, because permission to read a channel must not expose a protocol's private data.
 class Roster {
  public:
   struct Page {
@@ -81,7 +81,7 @@ class Roster {
   std::vector<std::atomic<std::uint32_t>> versions_ = std::vector<std::atomic<std::uint32_t>>(kVersions);
 };
 
-/// A join (`here` is true) or a leave.
+/// A *move* is a client's join (`here` is true) or leave.
 struct Move {
   PresentClient client;
   bool here = true;
@@ -134,8 +134,9 @@ class Presence {
     Bus& bus;
     Loop& control;
     Metrics& metrics;
-    std::vector<std::string> channels;                             ///< presence.channels
-    std::size_t max_reported;                                      ///< presence.events
+    std::vector<std::string> channels;  ///< names and patterns from presence.channels
+    /// Joins and leaves are not published for channels with more clients than this (presence.events).
+    std::size_t max_reported;
     std::function<void(const std::vector<Move>& moves)> tell;      ///< publishes the moves as events. [control]
     std::vector<std::string> groups = {};                          ///< the channel groups with `presence` enabled
     std::function<bool(std::string_view channel)> in_groups = {};  ///< whether a channel is in such a group. [any]
@@ -144,11 +145,13 @@ class Presence {
 
   /// Returns true if presence is enabled for the channel. [any]
   [[nodiscard]] bool hasPresence(std::string_view channel) const;
-  [[nodiscard]] const std::vector<std::string>& channels() const { return shown_; }  ///< as configured. [any]
-  [[nodiscard]] const Roster& roster() const { return roster_; }                     ///< [any]
-  /// The content of a `clients` event. [any]
+  /// Returns the configured names, patterns and channel groups that have presence enabled. [any]
+  [[nodiscard]] const std::vector<std::string>& channels() const { return shown_; }
+  [[nodiscard]] const Roster& roster() const { return roster_; }  ///< [any]
+  /// Returns the clients to list in the channel's `clients` event. [any]
   [[nodiscard]] Roster::Page listOf(std::string_view channel) const { return roster_.page(channel, "", kMaxListed); }
-  /// Whether a channel with so many clients has a complete `clients` event, and reports joins and leaves. [any]
+  /// Returns true if a channel with this many clients lists them all in its `clients` event, and also publishes their
+  /// joins and leaves. [any]
   [[nodiscard]] bool isFullyReported(std::size_t clients) const {
     return clients <= kMaxListed && clients <= parts_.max_reported;
   }
@@ -207,7 +210,8 @@ class Presence {
     PresentClient client;
     std::uint64_t ticket = 0;
     Clock::time_point at;
-    /// The move raced with a peer's and was corrected. The correction may itself race with a later move.
+    /// A peer reported a move of the same client before it knew of this withheld one. The flag stays set, because the
+    /// event that corrects this race may itself race with a later move.
     bool crossed = false;
   };
 
@@ -219,8 +223,8 @@ class Presence {
   void change(std::vector<Move> moves);
   void tell(std::vector<Move> moves);
   void sweepWithheldLater();
-  /// Publishes the client's current state if the peer's move raced with a withheld move. Tickets number this node's
-  /// changes, and the peer had seen them up to ticket `known`.
+  /// Publishes a join or leave with the client's current state if the peer's move raced with a withheld move. A
+  /// *ticket* is the sequence number of a change on this node. The peer had seen the changes up to ticket `known`.
   void correctEvents(const Move& of_peer, std::uint64_t known);
 
   void take(const PresenceWanted& message) {
@@ -256,7 +260,7 @@ class Presence {
   Registration sweep_;
   std::uint64_t last_ticket_ = 0;
   std::uint64_t confirmed_ticket_ = 0;
-  std::deque<Waiting> waiting_;  ///< in the order of their tickets
+  std::deque<Waiting> waiting_;  ///< callbacks that wait for peers to confirm a change, oldest first
   Registration timeout_;
   std::map<Tag, Clock::time_point> linked_;  ///< when each node was linked
   std::map<Tag, Lost> lost_;

@@ -11,10 +11,11 @@
 
 namespace sse::presence {
 
-/// The list of clients that each reader of one channel holds: the last `clients` event that it was sent, changed by
-/// the joins and leaves that it was sent afterward. Comparing those lists with the roster finds the readers that need
-/// a new `clients` event, whichever events were lost, late, duplicated or reordered. Does no I/O and has no clock.
-/// Owned by the stream::PresenceRepair of one loop, and used only on that loop.
+/// Tracks which clients each reader (subscriber) of one channel believes to be present: the last `clients` event that
+/// it was sent, changed by the joins and leaves that it was sent afterward. Comparing those lists with the roster, the
+/// node's own list of present clients, finds the *outdated* readers, which need a new `clients` event. This works
+/// whichever events were lost, late, duplicated or reordered. Does no I/O and has no clock. Owned by the
+/// stream::PresenceRepair of one loop, and used only on that loop.
 ///
 /// Each client has an index, and a reader's list is a set of bits. A reader of a channel with 1,000 clients thus needs
 /// about 250 bytes, and at most 2 KiB however many clients come and go.
@@ -25,12 +26,12 @@ class ReaderLists {
   /// The maximum number of distinct clients in all lists together. Beyond it, all readers become outdated.
   static constexpr std::size_t kMaxClients = 8192;
 
-  /// The reader was sent this complete list, of at most kMaxClients. Adds the reader if it is new.
+  /// Records that the reader was sent this complete list of at most kMaxClients clients. Adds the reader if it is new.
   void replace(Reader reader, const std::vector<PresentClient>& clients);
   /// Records that the reader was sent a join or leave. `may_be_dropped` means that the subscriber may discard the event
   /// as a duplicate. If such an event would change the list, the reader becomes outdated. Ignores unknown readers.
   void apply(Reader reader, const ParsedMove& move, bool may_be_dropped = false);
-  /// The reader is outdated until the next `replace`, and its list is not tracked meanwhile. Adds it if it is new.
+  /// Marks the reader as outdated, and stops tracking its list until the next `replace`. Adds the reader if it is new.
   void invalidate(Reader reader);
   void remove(Reader reader) { lists_.erase(reader); }
 
@@ -47,7 +48,7 @@ class ReaderLists {
   [[nodiscard]] std::size_t trackedClients() const { return indexes_.size(); }
 
  private:
-  using Bits = std::vector<std::uint64_t>;  ///< by the index of a client; missing words are zero
+  using Bits = std::vector<std::uint64_t>;  ///< one bit per client index; words past the end count as zero
   struct List {
     Bits clients = {};
     Bits wrong = {};  ///< clients that differed in the last `compare`, and have had no event since
