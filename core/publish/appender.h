@@ -25,8 +25,8 @@ using Submissions = std::vector<channel::Submission>;
 ///   1. The events are rejected if the node's state does not allow publishing.
 ///   2. The events go into the journal, or into the transport's event log if there is one. An event log stores whatever
 ///      it receives, so the journal checks before and after whether the channel has ended and the marks are accepted.
-///      An event whose channel::Expiry has passed is rejected, unless it is a retry of one that the journal has.
-///      A `POST` is rejected if its key belongs to an event from before the channel's open run.
+///      An event whose deadline (channel::Expiry) has passed is rejected, unless it is a retry of one in the journal.
+///      A `POST` is rejected if its idempotency key belongs to an event from before the channel's open run.
 ///   3. The metrics are updated.
 ///   4. Without an event log, completion may be delayed until all connected peers have the events.
 ///
@@ -77,8 +77,9 @@ class Appender {
   /// peer causes one delay. Calls `done` once, and before returning if there is nothing to wait for.
   void waitBriefly(const Identity& event, std::function<void()> done);
 
-  /// Rebuilds a channel's state from the event log, which must exist. Use it when channel::ChannelState::unknown is
-  /// set. Calls `done` once, asynchronously, with false if the log is currently unreadable.
+  /// Rebuilds a channel's run state from the event log, which must exist. Use it when the log may hold state that this
+  /// node lacks (channel::ChannelState::unknown). Calls `done` once, asynchronously, with false if the log is currently
+  /// unreadable.
   void recover(std::string channel, std::function<void(bool known)> done);
   /// Waits until the journal has everything that is now in the event log, or everything that peers have sent so far.
   /// Requires an event log or `hasPeers()`. Calls `done` once, asynchronously, with false if the journal could not
@@ -101,9 +102,11 @@ class Appender {
   /// their queries do not overtake an earlier append.
   void flush();
   void findExpiredRetries(Submissions& outcomes) const;
-  /// Rejects each duplicate whose original precedes the open run, because that run would silently lack the event.
+  /// Rejects each event whose idempotency key was first used before the channel's open run began. If it were accepted
+  /// as a duplicate, the open run would silently lack the event.
   void rejectKeysOfEarlierRuns(std::span<channel::Submission> outcomes) const;
-  /// Calls `done` when the journal knows every run that has begun since the originals of the duplicates in `outcomes`.
+  /// For the duplicates in `outcomes`, loads any run that has begun since their idempotency keys were first used. Then
+  /// calls `done`, with false if the event log is unreadable.
   void loadRunsSince(const Submissions& outcomes, std::function<void(bool known)> done);
   void onStored(Submissions outcomes, Source source, Done done);
   void answerFromLog(const Submissions& outcomes, Source source, Done done);
@@ -116,7 +119,7 @@ class Appender {
   const std::function<void()> appended_;
   PeerWaits waits_;
   PeerWaits brief_waits_;
-  std::vector<EventLog::Append> queued_;  ///< until `flush`
+  std::vector<EventLog::Append> queued_;  ///< appends that the next `flush` sends to the event log
 };
 
 /// Error message for a request when Appender::recover or Appender::catchUp has failed.
@@ -126,16 +129,16 @@ inline constexpr const char* kLogAway =
 /// Maximum number of calls to Appender::recover for one request. One call may not be enough, because a limit can evict
 /// the channel again before the request continues.
 inline constexpr int kMaxRecoveries = 4;
-/// Error message for a request whose channel is still unknown after kMaxRecoveries.
+/// Error message for a request whose channel's state is still not loaded after kMaxRecoveries attempts.
 inline constexpr const char* kEvictedRepeatedly =
     "channel: its state was evicted repeatedly while it was being loaded; retry later, or raise limits.channels and "
     "grow.max_ended";
 
-/// Error message for a request when channel::Headroom does not allow a new run.
+/// Error message for a request that cannot begin a run, because too little of `grow.state_budget` is left.
 inline constexpr const char* kNoHeadroom =
     "channel: cannot start a new run, because grow.state_budget is reached; retry later";
 
-/// Error message for a chunk whose key was used before the channel's open run began.
+/// Error message for a chunk whose idempotency key was used before the channel's open run began.
 inline constexpr const char* kKeyOfEarlierRun =
     "Idempotency-Key: already used before the channel's current run began, so nothing was added to this run; use keys "
     "that are unique across runs";

@@ -10,8 +10,9 @@
 
 namespace sse::publish {
 
-/// Splits a streamed request body into events. Lines and blocks are split at the same offsets regardless of how the
-/// bytes arrive. Owned by one Writer and used on its thread. Performs no I/O.
+/// Splits a streamed request body into events. A *block* is a group of SSE lines that ends with a blank line. Lines and
+/// blocks are split at the same offsets regardless of how the bytes arrive. Owned by one Writer and used on its thread.
+/// Performs no I/O.
 class BodyCutter {
  public:
   enum class Kind : std::uint8_t {

@@ -42,7 +42,7 @@ class Filters {
     Metrics& metrics;
     Logger& log;
   };
-  /// Where an event comes from. See FilterEvent for the fields.
+  /// Where an event comes from: the publisher's identity or the input plugin's name, and the type of publish.
   struct Origin {
     std::string_view identity = {};
     std::string_view input = {};
@@ -67,8 +67,9 @@ class Filters {
   /// Passes `event` through the filters. The first rejection ends the chain.
   [[nodiscard]] Result<Changes> check(FilterEvent event) const;
 
-  /// Passes `draft` through the filters, and creates its entry with their changes. Compute the draft's idempotency key
-  /// from the original content, so that a filter that adds a timestamp does not turn a retry into a conflict.
+  /// Passes the event in `draft` through the filters, and creates its journal entry with their changes. Compute the
+  /// draft's idempotency key from the original content, so that a filter that adds a timestamp does not turn a retry
+  /// into a conflict.
   ///
   /// An event that removes a current value is checked as Type::Removal. Subscribers receive its data too, so if the
   /// publisher has put anything of its own there, it is also checked as an ordinary event.

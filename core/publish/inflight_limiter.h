@@ -7,9 +7,10 @@
 
 namespace sse::publish {
 
-/// Limits the chunks of runs that are in flight to the event log. All writers on a node share one pool of slots, and
-/// queue when none are free. A slow log therefore slows the writers down, while the rest of LogAppends::kMaxEvents
-/// remains available to other publishers. Owned by Shared. All functions: [any]
+/// Limits the chunks of runs that are in flight to the event log. All writers (writer.h) on a node share one pool of
+/// slots, and queue when none are free. A slow log therefore slows the writers down before they reach the node's limit
+/// on pending appends (LogAppends::kMaxEvents), which leaves room for other publishers. Owned by Shared. All
+/// functions: [any]
 ///
 /// A writer reserves kLot slots, splits its input into chunks, and then calls `exchange` to keep only the slots that
 /// the chunks need. It releases those when the log has responded.

@@ -53,7 +53,9 @@ class InputEvents {
   /// expire too, because they would otherwise overtake the values that have to be retried.
   Clock::time_point stale_at_;
   Registration timeout_;
-  Clock::time_point current_until_;  ///< until then, the log remembers the keys of all events that the journal lacks
+  /// Until this time, an append need not catch up with the event log first: the log still remembers the idempotency
+  /// keys of all events that the journal lacks.
+  Clock::time_point current_until_;
 };
 
 }  // namespace sse::publish

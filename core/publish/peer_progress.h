@@ -17,8 +17,8 @@ namespace sse::publish {
 class PeerProgress {
  public:
   /// Subscribes to the transport's progress reports: immediately if `at_once` is set, and otherwise when the first peer
-  /// connects. A standalone node avoids the reports because each would wake the control thread. `promised` is the
-  /// transport's Guarantees::acknowledges. [control]
+  /// connects. A standalone node avoids the reports because each would wake the control thread. Set `promised` if the
+  /// transport guarantees that it sends such reports (Guarantees::acknowledges). [control]
   void follow(Bus& bus, bool at_once, bool promised = false);
   /// Cancels the subscriptions. [control]
   void stop() { subscriptions_.clear(); }
@@ -32,7 +32,7 @@ class PeerProgress {
   /// Returns true if all connected peers have `event`, which originated on another node. Before the first report,
   /// returns false if the transport promises reports, and true otherwise, because none may ever arrive. [any]
   [[nodiscard]] bool holds(const Identity& event) const;
-  /// Records that a brief wait for this node's event `number` has timed out. [any]
+  /// Records that peers did not confirm this node's event `number` before Appender::waitBriefly timed out. [any]
   void noteOverdue(std::uint64_t number) { overdue_.store(number); }
   /// Returns true while a peer lacks the event that was last passed to `noteOverdue`. [any]
   [[nodiscard]] bool isLagging() const { return acknowledged_.load() < overdue_.load(); }
@@ -45,7 +45,8 @@ class PeerProgress {
   std::atomic<std::uint64_t> acknowledged_{0};
   std::atomic<std::uint64_t> overdue_{0};
   mutable std::mutex mutex_;
-  std::optional<std::vector<Identity>> held_;  ///< see PeersHold::highest; guarded by `mutex_`
+  /// The version vector of the events that all connected peers have. Guarded by `mutex_`.
+  std::optional<std::vector<Identity>> held_;
   std::vector<std::function<void()>> watchers_;
   bool subscribed_ = false;
   std::vector<Registration> subscriptions_;

@@ -22,7 +22,7 @@ Result<void> checkId(std::string_view id);
 /// names `gap` and `token-expiring`.
 Result<void> checkEvent(std::string_view event);
 
-/// Encodes channel names in the format of EventView::more_channels.
+/// Joins channel names, each followed by LF, which is the format of EventView::more_channels.
 [[nodiscard]] std::string joinedNames(std::span<const std::string> names);
 
 /// Returns the EventKind of an event that is published to the given number of channels.
@@ -31,7 +31,8 @@ Result<void> checkEvent(std::string_view event);
 /// Checks the channels, encoding, name and ID of `event` by the rules that apply to publishing over HTTP.
 Result<void> checkPublication(const Publication& event);
 
-/// Creates the journal entry for a plugin's event, which must have at least one channel. See Filters::makeEntry.
+/// Passes a plugin's event through `filters` and creates its journal entry. The event must have at least one channel.
+/// filters.h lists the errors.
 Result<channel::EntryRef> makeEntry(const Publication& event, const Filters& filters, const Filters::Origin& origin,
                                     std::string_view idempotency = {});
 

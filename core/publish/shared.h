@@ -62,7 +62,8 @@ struct Shared {
   bool wait_for_peers = false;  ///< the option `publish.wait` is `peers`
   EventLog* log = nullptr;      ///< the transport's event log, or null if it has none
   bool log_is_own = false;      ///< no other node appends to `log`; set together with `log`
-  /// See archive::ImportGate. An import can also begin after the node has become ready.
+  /// True while an import is running or after it was interrupted, which blocks publishing; see archive::ImportGate. An
+  /// import can also begin after the node has become ready.
   std::atomic<bool> has_incomplete_import{false};
   PeerProgress peers = {};
   InflightLimiter inflight = {};
@@ -70,7 +71,7 @@ struct Shared {
   /// Calls `done`, on any thread, when the journal has everything that peers have sent so far. `timeout` limits the
   /// wait for run events that arrived out of order. Must be set before PeerProgress::isReported becomes true.
   std::function<void(std::function<void()> done, Duration timeout)> await_arrivals = {};
-  /// Source of the random bits in run numbers and writer numbers.
+  /// Source of the random bits in the numbers that identify runs and their writers.
   std::function<std::uint64_t()> random = base::randomNumber;
   std::function<std::int64_t()> unix_ms = base::unixMilliseconds;
 

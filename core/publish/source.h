@@ -16,6 +16,7 @@ enum class NodeState : std::uint8_t {
 };
 
 /// The origin of an append. All sources use the same Appender code, and differ as defined in `kPolicies`.
+/// A `PUT` streams its request body into a run, as a series of events with marks; see writer.h.
 enum class Source : std::uint8_t {
   Post,       ///< a `POST`, including one to a protocol plugin or with `?end=`
   Deletion,   ///< a `DELETE` of a channel or a client
@@ -25,7 +26,7 @@ enum class Source : std::uint8_t {
   Edit,       ///< an Edit by a protocol plugin
   Input,      ///< an event from an input plugin
   Presence,   ///< a client joined or left a channel
-  Lost,       ///< the End of a run whose writer timed out
+  Lost,       ///< the event that ends a run whose writer timed out
   Import,     ///< an event from an export file
 };
 
@@ -36,7 +37,7 @@ struct Policy {
   enum class Wait : std::uint8_t {
     Never,
     ByOption,   ///< only with `publish.wait: peers`
-    WithPeers,  ///< with `publish.wait: peers`, or once the transport has reported on a peer
+    WithPeers,  ///< with `publish.wait: peers`, or once the node has had a peer (Appender::hasPeers)
     Always,
   };
   /// Which outcomes the Appender records in Counters.
@@ -58,7 +59,7 @@ inline constexpr std::array<Policy, 10> kPolicies{{
     {true, Policy::Wait::ByOption, Policy::Counts::Nothing},
     {true, Policy::Wait::Never, Policy::Counts::Published},
     {true, Policy::Wait::ByOption, Policy::Counts::Nothing},
-    // BodyClose: the next body may be sent to any node, which must already have this complete body.
+    // BodyClose: the run's next `PUT` may reach any node, so every node must already have this request's body.
     {true, Policy::Wait::WithPeers, Policy::Counts::Nothing},
     {true, Policy::Wait::Never, Policy::Counts::Published},
     // Input: the plugin discards its event once the append is confirmed.

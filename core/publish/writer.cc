@@ -125,7 +125,8 @@ void Writer::decide() {
   stored_ = body != nullptr ? *body : channel::Body();
   last_id_ = run.last_id;
   auto rejection = rejectionBy(found);
-  // A rejection or the response to a duplicate is final, so first catch up with any unread marks or deletion.
+  // A rejection or the response to a duplicate is final. Catch up with the event log first, in case it has marks or a
+  // deletion of the channel that this node has not read yet.
   if ((rejection || stored_.complete) && appender_.shared().hasLog() && !std::exchange(caught_up_, true)) {
     state_ = State::Opening;
     setReading(false);
@@ -248,7 +249,7 @@ void Writer::open(const channel::ChannelState& found, Step step) {
   appender_.append(std::move(marks), Source::Writer, done);
 }
 
-/// The stored length of the body is certain only once the Begin or Open has been appended.
+/// Handles the outcome of appending the Begin or Open. Only now is it certain how much of the body is stored.
 void Writer::opened(const channel::Submission& outcome) {
   if (isOver()) {
     if (outcome.accepted()) appendMark(nextMark(Step::Away), Source::Writer, nullptr);
@@ -260,8 +261,8 @@ void Writer::opened(const channel::Submission& outcome) {
   if (!outcome.accepted()) return failAppend(outcome);
   const auto found = snapshot();
   if (found.run.writer != mark_.writer || !found.run.growing()) return failSuperseded();
-  // If the log has failed over since the writer number was chosen, other nodes may have seen writers that the log lost,
-  // and rejected this number. Open the run again with a higher one.
+  // Each writer of a run needs a higher number than the previous one. If the log has failed over since this number was
+  // chosen, other nodes may have seen writers that the log lost, and rejected it. Open the run again with a higher one.
   reopened_ = found.may_miss_lost_writers;
   if (reopened_) return open(found, Step::Open);
   turn_ = found.turn;
@@ -361,7 +362,7 @@ bool Writer::write() {
     if (cuts_ >= slice_) {
       yield();
     } else if (!cut) {
-      // The rest is an unfinished line, block or character, which the client's next request sends again.
+      // The rest is an unfinished line, SSE event or character, which the client's next request sends again.
       if (config_.pauses() && body_ended_ && !held_back_) {
         if (!unread().empty()) hint_ = kUnfinishedRest;
         buffer_.resize(used_);
@@ -394,7 +395,7 @@ bool Writer::reserveSlots() {
   return reserved;
 }
 
-/// Appends `pieces`, which may be empty, and releases the reserved slots that they do not need.
+/// Appends the chunks in `pieces`, if any, and returns the reserved slots that they do not need to the InflightLimiter.
 void Writer::appendLot(Submissions pieces) {
   const std::size_t slots = reservation_ == Reservation::Reserved ? slotsOf(pieces) : 0;
   if (reservation_ == Reservation::Reserved) {
@@ -433,7 +434,8 @@ bool Writer::filter(const BodyCutter::Cut& cut, Filters::Changes& changes) {
   return true;
 }
 
-/// An error after valid events is returned by the next call, so that those events are appended first.
+/// Splits the buffered input into chunks. If an error follows valid events, the next call returns it, so that those
+/// events are appended first.
 Result<Submissions> Writer::cutPieces() {
   if (filter_error_) return *filter_error_;
   const bool has_filters = !appender_.shared().filters.empty();

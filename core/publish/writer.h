@@ -14,13 +14,17 @@
 namespace sse::publish {
 
 /// Writes the body of one request into a run. It begins the run or takes it over, appends the body chunk by chunk, and
-/// marks the body complete. If the channel already has the start of a body with the same key, the writer skips that
-/// part and appends the rest. HTTP is handled by the writer's Client. A Writer is kept alive by the object that calls
-/// `tick` and by its own pending appends, and is used on the thread of its Appender.
+/// marks the body complete. A body is identified by its *key*, the request's Idempotency-Key. If the channel already
+/// has the start of a body with the same key, the writer skips that part and appends the rest. HTTP is handled by the
+/// writer's Client. A Writer is kept alive by the object that calls `tick` and by its own pending appends, and is used
+/// on the thread of its Appender.
+///
+/// The writer records its progress with marks (channel/runs/mark.h): Begin starts a run, Open takes one over, Alive is
+/// a heartbeat, Away records that the writer has left, Close completes a body, and End ends the run.
 ///
 /// A client may also send a body as a series of short requests, which each end with AtBodyEnd::Pause. Such a request
-/// takes over the run only if it has new bytes or the writer timeout needs restarting. Polls and late duplicates
-/// therefore append nothing and displace nobody.
+/// takes over the run only if it has new bytes or the writer timeout needs restarting. Otherwise, as with an empty
+/// request or a late duplicate, it appends nothing and does not replace the current writer.
 ///
 /// Invariants: each chunk begins where the previous one ended, and the client receives at most one reply. The reply may
 /// be sent during any call to the writer, or even after `isOver` has become true. An error does not roll back anything
@@ -44,15 +48,15 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     std::string channel;
     BodyCutter::Kind kind = BodyCutter::Kind::Text;
     std::size_t max_bytes = 1 << 20;  ///< maximum size of one event
-    std::uint64_t key = 0;            ///< see WriterMark::key
+    std::uint64_t key = 0;            ///< hash of the Idempotency-Key, or 0 if there is none
     std::uint64_t from = 0;           ///< offset in the body of the first byte that this request sends
     bool renews = false;              ///< true for `?new=true`
     bool resumes = false;             ///< true for `?resume=true`: the run was opened earlier, even if `from` is 0
     AtBodyEnd at_body_end = AtBodyEnd::EndRun;
     std::uint32_t timeout_ms = 10'000;
     std::uint32_t ttl_ms = 0;
-    std::string about = {};     ///< see WriterMark::about
-    std::string identity = {};  ///< of the publisher, for filters
+    std::string about = {};     ///< JSON object that describes the writer, stored in its Begin or Open
+    std::string identity = {};  ///< the publisher's identity, which is passed to filters
 
     [[nodiscard]] bool ends() const { return at_body_end == AtBodyEnd::EndRun; }
     [[nodiscard]] bool pauses() const { return at_body_end == AtBodyEnd::Pause; }
@@ -64,11 +68,11 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     std::optional<Error> refusal;
     std::uint64_t bytes = 0;  ///< bytes of the body that the channel has stored
     std::uint64_t events = 0;
-    Identity last_id = {};                           ///< number 0 if there is no event
+    Identity last_id = {};                           ///< ID of the newest event; number 0 if there is none
     channel::Ending ending = channel::Ending::None;  ///< how the run that the body was sent to has ended
     Conflict conflict = Conflict::None;
     bool filtered = false;       ///< `refusal` comes from the filters
-    const char* hint = nullptr;  ///< why a successful pause did not store all of its bytes
+    const char* hint = nullptr;  ///< why a successful request with `?end=pause` did not store all of its bytes
   };
   /// The source of the body, and the recipient of the reply.
   class Client {
@@ -84,14 +88,16 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     virtual bool mayBegin() { return true; }
     /// Returns true if a run that outlives the request may begin even though `grow.state_budget` is nearly exhausted.
     virtual bool mayUseReserve() { return false; }
-    /// Returns true if the writer may buffer an incomplete line or block of the given size.
+    /// Returns true if the writer may buffer an incomplete NDJSON line or SSE event of the given size.
     virtual bool mayHold(std::size_t /*bytes*/) { return true; }
     virtual void reply(const Reply& reply) = 0;
   };
   static constexpr std::size_t kFullBuffer = 64 << 10;
-  /// Maximum number of cuts (see BodyCutter::Cut) before the writer yields to other work on its thread.
+  /// Maximum number of *cuts* before the writer yields to other work on its thread. A cut is one line, SSE event or
+  /// chunk of text that BodyCutter splits off the body.
   static constexpr std::size_t kSlice = 1024;
-  /// The writer yields sooner if many patterns may match the channel, but not before this many cuts.
+  /// The writer yields sooner if each event has to be matched against many subscription patterns, but not before this
+  /// many cuts.
   static constexpr std::size_t kMinSlice = 8;
 
   Writer(Appender& appender, Config config, std::unique_ptr<Client> client);
@@ -131,7 +137,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   void decide();
   [[nodiscard]] std::optional<Rejection> rejectionBy(const channel::ChannelState& found) const;
   [[nodiscard]] Error offsetError(bool knows_key) const;
-  /// Returns true if marks that a peer has not delivered yet could change the decision.
+  /// Returns true if marks that a peer has not delivered yet could change whether `decide` accepts the request.
   [[nodiscard]] bool mayLackMarks(const channel::ChannelState& found) const;
   void resume(const channel::ChannelState& found, const channel::Body& body);
   void takeOver();
@@ -144,8 +150,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   /// Completes a request with `?end=pause` that contained no new bytes.
   void finishIdlePause();
   void consume(std::size_t size);
-  /// Appends as much of the buffered input as possible. Returns false if it has to wait for the event log, for slots,
-  /// for a rate limit or for the next loop iteration.
+  /// Appends as much of the buffered input as possible. Returns false if it has to wait for the event log, the
+  /// InflightLimiter, a rate limit or the next loop iteration.
   bool write();
   void yield();
   [[nodiscard]] bool reserveSlots();
@@ -158,8 +164,8 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   // Finishing the request.
   void close();
   void pause();
-  /// Replies with success. First waits briefly for peers to receive `mark`, unless appends from `lastSource()` already
-  /// wait for peers or an event log.
+  /// Replies with success. First waits briefly for peers to receive `mark`, unless appending the request's last mark
+  /// already involves waiting for peers or an event log.
   void succeed(const Identity& mark);
   void finish(const Result<void>& confirmed);
   void failAppend(const channel::Submission& outcome);
@@ -187,8 +193,10 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   channel::Body stored_;                 ///< the part of the body that the channel has stored
   Identity last_id_;                     ///< ID of the body's newest event
   channel::WriterMark mark_;             ///< fields common to all marks, and the newest chunk's offset
-  std::shared_ptr<const std::atomic<std::uint64_t>> turn_;  ///< null unless this is the channel's current writer
-  std::uint64_t opened_run_ = 0;                            ///< the run that this writer has written to
+  /// The number of the channel's current writer, which `tick` reads to detect a takeover. Null before this writer has
+  /// opened the run, and after it has finished or lost it.
+  std::shared_ptr<const std::atomic<std::uint64_t>> turn_;
+  std::uint64_t opened_run_ = 0;  ///< the run that this writer has written to
   Clock::time_point marked_at_;
   std::size_t on_way_ = 0;  ///< chunks in flight
   std::size_t slice_ = kSlice;
@@ -196,9 +204,9 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   Reservation reservation_ = Reservation::None;
   Conflict conflict_ = Conflict::None;
   std::optional<Error> filter_error_;  ///< why the event at `at_` did not pass the filters
-  const char* hint_ = nullptr;         ///< see Reply::hint
+  const char* hint_ = nullptr;         ///< explains to the client why some of its bytes were not stored
   int tries_ = 0;
-  bool reopened_ = false;  ///< the pending Open repeats one that was accepted
+  bool reopened_ = false;  ///< the Open in flight repeats an accepted Begin or Open with a higher writer number
   bool caught_up_ = false;
   int recoveries_ = 0;
   bool reading_ = false;
