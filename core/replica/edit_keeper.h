@@ -18,12 +18,12 @@ namespace sse::replica {
 /// and evicts everything up to event 900. Each node notices this, within a second if the log is busy, and appends an
 /// Edit that repeats the stream's state. The first of these Edits is accepted.
 ///
-/// An Edit that the log has stored but the nodes have rejected can make the log treat a valid one as a duplicate. If a
-/// channel is unchanged after such a conflict although the node has caught up, the next round sets
-/// `bypasses_duplicates` (see publish::entryOfEdit).
+/// The log stores only the first of several competing Edits. If the nodes reject that one, the log still treats a valid
+/// competitor as a duplicate. So if a channel is unchanged after a conflict although the node has caught up, the next
+/// attempt bypasses the log's duplicate detection (see publish::entryOfEdit).
 class EditKeeper {
  public:
-  static constexpr std::size_t kMaxChannels = 256;  ///< maximum number of channels rewritten in one round
+  static constexpr std::size_t kMaxChannels = 256;  ///< maximum number of channels rewritten after one check
 
   /// `appender` must be the control thread's Appender.
   EditKeeper(publish::Appender& appender, LogPages& pages) : appender_(appender), pages_(pages) {}
@@ -38,7 +38,7 @@ class EditKeeper {
   publish::Appender& appender_;
   LogPages& pages_;
   std::size_t in_flight_ = 0;  ///< operations in flight: a query to the log, or the Edits
-  /// ChannelState::newest_edit of each channel whose Edit has lost a conflict in the last round.
+  /// For each channel whose last rewrite lost a conflict, the event number of its newest Edit before that attempt.
   std::map<std::string, std::uint64_t> conflicts_;
   Clock::time_point asked_at_;
   std::uint64_t asked_head_ = 0;

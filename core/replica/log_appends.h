@@ -63,7 +63,7 @@ class LogAppends {
   Counter& failed_;
   Counter& late_;
   std::uint64_t last_ticket_ = 0;
-  std::map<std::uint64_t, Pending> open_;  ///< submissions in flight, by ticket
+  std::map<std::uint64_t, Pending> open_;  ///< submissions in flight, by ticket (a sequential request ID)
   std::size_t bytes_ = 0;
   Registration subscription_;
   Registration timer_;

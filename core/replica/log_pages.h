@@ -21,8 +21,9 @@
 
 namespace sse::replica {
 
-/// Reads pages of events from the transport's event log when they are no longer in this node's memory. Owned by
-/// OrderedLog. Public functions may be called from any thread; the work is done on the control thread.
+/// Reads events from the transport's event log when they are no longer in this node's memory. Each read returns a
+/// *page*: the first events of the requested range, as many as the transport chooses. Owned by OrderedLog. Public
+/// functions may be called from any thread; the work is done on the control thread.
 ///
 /// Transports do not support patterns, so a stream that subscribes to a pattern has to scan the events of all channels.
 /// Streams with the same pattern share that scan. For example, one stream has scanned events 1 to 90,000 for `rare/*`.
@@ -48,8 +49,8 @@ class LogPages {
   /// `names` must outlive this object.
   LogPages(const channel::PositionNames& names, Bus& bus, Loop& control, Metrics& metrics);
 
-  /// Implements OlderEvents::read. Calls `done` on the control thread, with a failed page if the transport does not
-  /// respond within `timeout`. [any]
+  /// Reads one page of the channels and range in `wanted`. Calls `done` on the control thread, with a failed page if
+  /// the transport does not respond within `timeout`. [any]
   void read(Wanted wanted, std::function<void(Page)> done, Duration timeout = kTimeout) {
     add({std::move(wanted), {std::move(done)}, 0, timeout});
   }
@@ -58,7 +59,8 @@ class LogPages {
   void readAll(std::uint64_t after, std::uint64_t until, std::function<void(const Page&)> done) {
     add({.wanted = {{std::string(kEveryChannel)}, after, until}, .done = {std::move(done)}, .unfiltered = true});
   }
-  /// Implements EventLog::beforeLast. `head` is the journal's newest position. [any]
+  /// Reports the position just before the last `count` events of `channels`, or nullopt if the log cannot be queried.
+  /// `head` is the journal's newest position. [any]
   void beforeLast(std::vector<std::string> channels, std::size_t count, std::uint64_t head,
                   std::function<void(std::optional<std::uint64_t> position)> done);
   /// Reports the position of the log's newest event, or a position up to `head` if the log has nothing after `head`.
@@ -68,9 +70,9 @@ class LogPages {
   /// Reports the position up to which the log has evicted its events, which is at least `known` and at most `head`.
   /// Reports `known` if the log cannot be queried now. [any]
   void begins(std::uint64_t known, std::uint64_t head, std::function<void(std::uint64_t position)> done);
-  /// Implements EventLog::reaches. [any]
+  /// Reports whether the log has events at or after `position`. Also reports true if it cannot be queried now. [any]
   void reaches(std::uint64_t position, std::function<void(bool reaches)> done);
-  /// Implements EventLog::keepsAfter. [any]
+  /// Reports whether the log still has every event after `position`, or nullopt if it cannot be queried now. [any]
   void keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done);
 
  private:
@@ -78,7 +80,7 @@ class LogPages {
   struct Request {
     Wanted wanted;  ///< as requested; if it has patterns, all channels are read from the transport
     std::vector<Done> done;
-    std::size_t last = 0;  ///< see OlderEventsWanted::last
+    std::size_t last = 0;  ///< if above 0, read no events, but find the position before the last `last` events
     Duration timeout = kTimeout;
     bool unfiltered = false;  ///< include events that a pattern subscription would not receive
     bool counted = true;      ///< include this request in the page metrics
@@ -118,7 +120,7 @@ class LogPages {
   Counter& failed_;
   std::uint64_t last_ticket_ = 0;
   std::deque<Request> waiting_;
-  std::map<std::uint64_t, Request> in_flight_;  ///< requests in flight, by ticket
+  std::map<std::uint64_t, Request> in_flight_;  ///< by ticket (a sequential request ID)
   std::list<Search> searches_;                  ///< newest first
   std::deque<Deletion> deletions_;              ///< oldest first; each is kept for at most kTimeout
   Registration forget_;

@@ -7,22 +7,24 @@
 
 namespace sse::replica {
 
-/// Ends a run as `lost` when its writer has been silent for longer than its timeout. Every node does this, and the
-/// first End is accepted. Owned by Replica, and used on the control thread.
+/// Ends a run as `lost` when its writer, the request that streams into it, has been silent for longer than its timeout.
+/// Every node appends an End mark for such a run, and the first one is accepted. Owned by Replica, and used on the
+/// control thread.
 ///
 /// A node that is lagging ends no runs. With an event log, silence is measured only while the log is reachable: the
 /// node checks it every second while a run is in progress, and once more before it appends an End. For example, after
 /// Redis has been unreachable for 17 s, every writer's timeout starts again.
 ///
 /// An event log can be readable but reject writes, for example when it is full. After the log has rejected an End, the
-/// node ends no more runs until the log stores a probe. The probe is a pause mark of 0 ms, which changes nothing.
+/// node ends no more runs until a test write, the *probe*, succeeds. The probe is a mark that has no effect (a
+/// channel::PauseMark of 0 ms).
 class LostWriters {
  public:
   /// `appender` must be the control thread's Appender.
   explicit LostWriters(publish::Appender& appender) : appender_(appender) {}
 
-  /// Appends the Ends that are due. Call it after each sweep of the journal, several times per second. Set `marks_wait`
-  /// while marks from peers are buffered waiting for earlier events; no new Ends are collected during that time.
+  /// Appends the Ends that are due. Call it after each Journal::sweep, several times per second. Set `marks_wait` while
+  /// marks from peers are buffered waiting for earlier events; no new Ends are collected during that time.
   void tick(bool marks_wait);
 
  private:

@@ -40,7 +40,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
     Metrics& metrics;
     /// Called once, when the newest events have been read and the node may start serving. [control]
     std::function<void()> current;
-    bool alone;  ///< see Guarantees::one_node
+    bool alone;  ///< no other node uses this event log
     std::function<std::uint64_t()> random;
   };
   explicit OrderedLog(Parts parts);
@@ -67,8 +67,8 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   void flush(Duration limit, std::function<void()> done);
   [[nodiscard]] LogPages& pages() { return pages_; }
   [[nodiscard]] ResumesAhead& resumesAhead() { return resumes_ahead_; }
-  /// Returns false until the journal has been filled at startup and the first attempt to load the current values has
-  /// finished. [control]
+  /// Returns false until the journal has read the log's newest events at startup and the first attempt to load the
+  /// current values has finished. [control]
   [[nodiscard]] bool isCurrent() const { return current_; }
 
  private:
@@ -83,7 +83,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   RunEvictionMonitor run_evictions_;
   ResumesAhead resumes_ahead_;
   std::unique_ptr<SavedValues> values_;  ///< null unless a channel group has `latest` enabled
-  bool filled_ = false;                  ///< the journal has been filled at startup
+  bool filled_ = false;                  ///< the journal has read the log's newest events at startup
   bool current_ = false;
   const Registration on_changed_;
 };

@@ -104,7 +104,8 @@ void Replica::onEvents(const PeerEvents& message) {
   take(message.losses, events);
 }
 
-/// Records the loss of an epoch's dropped events. Its extent is known only once the epoch's next number arrives.
+/// If the bus may have dropped events of this epoch, records them as lost up to `upto`. The end of the lost range is
+/// known only once a later message reports an event number of that epoch.
 void Replica::noteDropped(const Identity& upto) {
   if (doubtful_.erase(upto.origin) == 0) return;
   const Loss loss{"", upto};
@@ -166,8 +167,8 @@ void Replica::reportDropped() {
   spoiled_ = others_.copying() || fills_.running();
   for (const auto& highest : journal_.checkpoint().highest) {
     if (highest.origin == parts_.tag) continue;
-    // With an event log, there is no free position for a hole. The log's next event reveals which numbers are missing,
-    // and the gap takes their position.
+    // With an event log, positions follow the log's event numbers, so none is free for recording a lost range now. The
+    // log's next event reveals which numbers are missing, and the gap takes their position.
     if (!journal_.names().followsLog()) journal_.appendHole(highest, false, parts_.now_us());
     doubtful_.insert(highest.origin);
   }

@@ -45,10 +45,14 @@ class Replica {
     Loop& control;  ///< the control thread's loop
     Logger& log;
     Metrics& metrics;
-    std::function<bool(const Tag& node)> linked = [](const Tag&) { return false; };  ///< see Cluster::linked. [any]
-    std::function<void(unsigned loop)> wake = [](unsigned) {};  ///< the journal has something for this loop. [any]
-    std::function<void(NodeCounts&)> count = {};  ///< adds what this node counts outside its journal. [any]
-    std::function<std::int64_t()> now_us = base::nowMicroseconds;  ///< the clock of `control`, for any thread
+    /// Returns true if this node receives the events of `node` over a link. [any]
+    std::function<bool(const Tag& node)> linked = [](const Tag&) { return false; };
+    /// Wakes the event loop with this index, because the journal has something for its subscribers. [any]
+    std::function<void(unsigned loop)> wake = [](unsigned) {};
+    /// Adds the node's statistics that the journal does not track. [any]
+    std::function<void(NodeCounts&)> count = {};
+    /// Reads the same clock as `control`, in microseconds, but may be called from any thread.
+    std::function<std::int64_t()> now_us = base::nowMicroseconds;
     std::function<std::int64_t()> unix_ms = base::unixMilliseconds;
     std::function<std::uint64_t()> random = base::randomNumber;
   };
@@ -69,15 +73,16 @@ class Replica {
   /// Returns null until `useLog` has been called.
   [[nodiscard]] OrderedLog* log() { return log_.get(); }
 
-  /// Evicts what is over a limit, ends the runs of lost writers and updates the metrics. Call it several times per
-  /// second. [control]
+  /// Evicts history that exceeds a limit, ends the runs whose writers have timed out, and updates the metrics. Call it
+  /// several times per second. [control]
   void tick();
   /// Returns true while marks from peers are buffered waiting for earlier events. [control]
   [[nodiscard]] bool marksWait() const { return arrivals_.waiting() > 0; }
   /// Notifies peers of a `position` at which streams of this node are about to end, so that the clients can resume
   /// there on other nodes. [any]
   void announceEnding(std::uint64_t position);
-  /// The bus has dropped messages, which may have been events of peers: reports them as lost to subscribers. [control]
+  /// Call it when the bus has dropped messages. They may have contained events from peers, so this reports a loss to
+  /// subscribers. [control]
   void reportDropped();
 
  private:

@@ -8,8 +8,8 @@
 namespace sse::replica {
 namespace {
 
-/// How many positions ahead of the journal are remembered. One that does not fit is assumed to be lost if any skipped
-/// range begins below it, which can cause an unnecessary gap.
+/// Maximum number of resume positions that are remembered. Further positions are tracked only by their maximum. If the
+/// log skips a range of numbers that begins below that maximum, a gap is appended, which may be unnecessary.
 constexpr std::size_t kMaxResumedAhead = 4'096;
 /// A position further ahead of the journal than this is rejected, since no node lags that far. leaveLog advances the
 /// journal to the highest accepted position, so without a limit, an invented ID could use up all positions.
@@ -57,7 +57,7 @@ void ResumesAhead::leaveLog() {
 
 void ResumesAhead::onSkipped(const LogRangesSkipped& message) {
   journal_.setSkipped(message);
-  waiting_gaps_.clear();  // the message lists all ranges, and a further crash can have merged some
+  waiting_gaps_.clear();  // the message lists all skipped ranges; another storage crash may have merged some
   for (const auto& range : message.ranges) {
     const auto after = journal_.names().positionOf({message.log, range.after});
     const auto before = journal_.names().positionOf({message.log, range.before});

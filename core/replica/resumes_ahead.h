@@ -45,9 +45,10 @@ class ResumesAhead {
   const Loop& control_;
   Counter& untracked_;
   Counter& implausible_;
-  std::set<std::uint64_t> positions_;    ///< from which clients were allowed to resume
+  std::set<std::uint64_t> positions_;    ///< positions ahead of the journal from which clients have resumed
   std::uint64_t highest_untracked_ = 0;  ///< the highest such position that did not fit into the set
-  /// The gaps that wait for the journal to read the events before them, by the number of the last of those events.
+  /// Gaps that cannot be appended until the journal has the events before them. The key is the number of the last such
+  /// event.
   std::map<std::uint64_t, Identity> waiting_gaps_;
   const Registration on_skipped_;
 };

@@ -42,7 +42,8 @@ void RunEvictionMonitor::scheduleCheck() {
   if (is_checking_) timer_ = control_.after(kEvictionCheckInterval, [this] { check(); });
 }
 
-/// Queries only the oldest beginning at first, because the cost of a read can grow with its range.
+/// First checks only whether the oldest run's beginning was evicted, because the cost of a read can grow with its
+/// range.
 void RunEvictionMonitor::check() {
   const auto is_in_replaced_log = [base = journal_.names().base()](const auto& each) { return each.second <= base; };
   std::erase_if(beginnings_, is_in_replaced_log);

@@ -20,10 +20,11 @@ namespace sse::replica {
 /// Rebuilds the run state of a channel from the event log and passes it to the journal. This is needed when a run may
 /// have begun before the point at which this node started reading the log. Owned by OrderedLog. [control]
 ///
-/// Recovery starts when a request needs it, when the journal has had to skip a mark, or when the log gets a new epoch
-/// while a run has readers. A channel is read once, however many callers are waiting, and the journal keeps the result
-/// for as long as it keeps the channel. Even a channel without runs costs one page, because only its events show that
-/// it has none. Recovery fails if a page does not arrive within 5 s.
+/// The journal *skips* a channel's marks while it lacks the state to validate them. Recovery starts when that happens,
+/// when a request needs the state, or when the log gets a new epoch while a run has readers. A channel is read once,
+/// however many callers are waiting, and the journal keeps the result for as long as it keeps the channel. Even a
+/// channel without runs costs one read of the log (a *page*; see log_pages.h), because only its events show that it has
+/// none. Recovery fails if a page does not arrive within 5 s.
 ///
 /// Events that arrive during recovery are buffered, so that a busy writer cannot outpace it. For example, the journal
 /// is at 500 when recovery starts. Chunks 501 to 520 arrive while the events up to 500 are being read, and are
@@ -71,7 +72,7 @@ class RunRecovery {
   LogPages& pages_;
   Loop& control_;
   std::map<std::string, Recovery, std::less<>> running_;
-  std::set<std::string> failed_;  ///< skipped channels whose recovery failed and will be retried
+  std::set<std::string> failed_;  ///< channels with skipped marks whose recovery failed and will be retried
   Registration retry_;
   std::deque<std::string> background_;  ///< channels from `addInBackground` that wait for their turn
   std::size_t running_in_background_ = 0;

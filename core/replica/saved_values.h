@@ -11,13 +11,13 @@
 
 namespace sse::replica {
 
-/// Keeps a saved copy of the current values, so that they survive eviction from the event log. It loads the table of
-/// values when necessary, and otherwise saves the changes once per second. Every node does this, and the transport lets
-/// only one of several concurrent saves succeed. Owned by OrderedLog, which creates one only if a channel group has
-/// `latest` enabled. [control]
+/// Keeps a saved copy of the current values in the transport's storage, so that they survive eviction from the event
+/// log. It loads the node's in-memory *table* of values from the copy when necessary, and otherwise saves the table's
+/// changes once per second. Every node does this, and the transport lets only one of several concurrent saves succeed.
+/// Owned by OrderedLog, which creates one only if a channel group has `latest` enabled. [control]
 ///
-/// Invariant: every value can be rebuilt from the rows of the copy plus the log's events after the numbers in
-/// CopyState::saved.
+/// Invariant: every value can be rebuilt from the copy, which has one row per channel, plus the log's events after the
+/// event number up to which the copy is complete (CopyState::saved).
 ///
 /// Two rules protect acknowledged values when storage fails. While the copy cannot be written, the node rejects further
 /// changes. If the copy loses changes that this node's table has, the node rewrites the copy instead of reloading it.
@@ -72,14 +72,15 @@ class SavedValues {
   ValueLoader loader_;
   ValueRewriter rewriter_;
   std::function<void()> tried_;
-  std::optional<CopyState> known_;  ///< newest state consistent with the table; nullopt if the table needs loading
-  bool has_new_epoch_ = false;      ///< the table must be reloaded as soon as its changes are saved
+  /// The copy's metadata when it was last consistent with the table, or nullopt if the table needs loading.
+  std::optional<CopyState> known_;
+  bool has_new_epoch_ = false;  ///< the table must be reloaded as soon as its changes are saved
   std::optional<Clock::time_point> failing_since_;
   std::uint64_t saved_ = 0;   ///< event number up to which the copy was complete when last checked
-  std::uint64_t budget_ = 0;  ///< the value last published in ValueBudgetChanged
-  bool lags_ = true;          ///< the value last published in CopyLagChanged
+  std::uint64_t budget_ = 0;  ///< the memory limit for values that was last reported to the transport
+  bool lags_ = true;          ///< the transport was last notified that the copy lags behind the log
   std::string problem_;       ///< the error last logged, or empty if there is none
-  Registration timer_;        ///< inactive while a step is in progress
+  Registration timer_;        ///< schedules `step`; inactive while a load, save or rewrite is in progress
   struct {
     std::function<void()> done;  ///< null if no flush is in progress
     std::uint64_t upto = 0;

@@ -17,7 +17,8 @@ constexpr std::string_view kFormat = "1";
 /// A rewritten copy is marked by this prefix in CopyState::intact. A node of version 0.2.0 preserves that field on each
 /// save and replaces it on each loss, so it keeps and clears the prefix correctly without knowing about it.
 constexpr std::string_view kRewrittenPrefix = "full";
-/// A rewritten group is stored like a group that has this prefix and the number 0, which version 0.2.0 preserves.
+/// Each name in CopyState::rewritten is stored as an extra group with this prefix and the saved number 0. A node of
+/// version 0.2.0 takes it for an ordinary group, and so preserves it.
 constexpr std::string_view kRewrittenGroup = "\t";
 
 /// Returns the text before the delimiter `sign`, and removes both from `text`.
@@ -86,7 +87,8 @@ Result<ValueCopy::Rows> parseRows(const CopyAnswered& answer, const Tag& epoch) 
   return rows;
 }
 
-/// Returns true if every channel of the group `inner` is known to belong to `outer`. See ValueGroups::names.
+/// Returns true if every channel of the group `inner` is known to belong to `outer`. A group's name is its pattern,
+/// followed by the tab-separated patterns that may exclude channels from it; see ValueGroups::names.
 bool includesGroup(const std::string& outer, std::string_view inner) {
   if (outer.find('\t') != std::string::npos) return false;
   const auto pattern = ChannelPattern::wildcard(outer);

@@ -16,24 +16,27 @@
 
 namespace sse::replica {
 
-/// Metadata of the saved copy of the current values. docs/internals/formats.md describes its text format and that of
-/// the rows.
+/// Metadata of the *copy*: the current values as saved in the transport's storage, with one *row* per channel. Each
+/// node loads its in-memory *table* of values from the copy. A *group* is a channel group with `latest` enabled.
+/// docs/internals/formats.md describes the text format of the metadata and of the rows.
 struct CopyState {
   Tag log{};  ///< the event log that the numbers in `saved` refer to; all zeros if there is no copy yet
-  /// Epoch of the rows and of readers' IDs. Changing it makes all nodes reload and resets all readers.
+  /// The epoch in the event IDs that rows store and that subscribers of values receive. Changing it makes all nodes
+  /// reload the copy, and all those subscribers start over.
   Tag epoch{};
-  Tag intact{};  ///< changes whenever updates were lost, so that all running nodes log a warning
-  std::map<std::string, std::uint64_t> saved;  ///< for each group, the event number up to which its rows are complete
-  std::string version;                         ///< see CopyAnswered::version
-  /// The groups whose rows were rewritten from a complete table when `intact` got its value. See `rewrittenToken`.
+  Tag intact{};  ///< a token that is replaced whenever updates were lost, so that all running nodes log a warning
+  /// For each group, its *saved number*: the event number up to which its rows are complete.
+  std::map<std::string, std::uint64_t> saved;
+  std::string version;  ///< the transport's version of the copy, used to detect concurrent saves
+  /// The groups whose rows were rewritten from a node's complete table under the current `intact` token.
   std::set<std::string> rewritten;
 
   /// Returns the lowest saved number among `groups`, and the highest among all groups, since other groups may cover the
   /// same channels. Returns nullopt if one of `groups` has no saved number.
   [[nodiscard]] std::optional<std::pair<std::uint64_t, std::uint64_t>> rangeOf(
       const std::vector<std::string>& groups) const;
-  /// Returns true if one of `groups` has no saved number here, or a lower one than in `other`, which must have them
-  /// all.
+  /// Returns true if one of `groups` has no saved number here, or a lower one than in `other`. `other` must have a
+  /// saved number for each of `groups`.
   [[nodiscard]] bool isOlderThan(const CopyState& other, const std::vector<std::string>& groups) const;
   /// Records a save of all changes of `groups` after event `from` and up to event `upto`. This also applies to other
   /// groups that were complete up to `from` and whose channels are all part of one of `groups`.
@@ -62,8 +65,8 @@ struct CopyState {
 class ValueCopy {
  public:
   struct Rows {
-    std::vector<channel::EntryRef> entries;  ///< in the form that CurrentValues::load expects
-    std::vector<std::string> deleted;        ///< channels whose rows on this page or an earlier one are void
+    std::vector<channel::EntryRef> entries;  ///< one entry per row, to be passed to CurrentValues::load
+    std::vector<std::string> deleted;        ///< deleted channels; discard their rows from this and earlier pages
     std::string next;                        ///< cursor for the next page, or empty after the last page
   };
 

@@ -57,8 +57,8 @@ void ValueLoader::begin() {
   replay(parts_.journal.names().base() + floor_, parts_.journal.head());
 }
 
-/// Returns the state, adjusted to the current log and groups. If the epoch changes, the rows are kept, but every event
-/// takes precedence over them.
+/// Returns `state_`, adjusted to the current event log and this node's groups. If the log was replaced or restored, the
+/// copy gets a new epoch. Its rows are then kept, but every event in the log takes precedence over them.
 CopyState ValueLoader::fitted() {
   const auto& names = parts_.journal.names();
   const auto first = names.nameOf(names.start()).number;

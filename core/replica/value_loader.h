@@ -14,7 +14,9 @@
 
 namespace sse::replica {
 
-/// Fills the table of current values from the saved copy and the event log. Owned by SavedValues. [control]
+/// Fills the node's in-memory table of current values from the saved copy (value_copy.h) and the event log. The copy
+/// has one row per channel. Its *state* holds a *saved number* for each channel group: the event number up to which the
+/// group's rows are complete. Owned by SavedValues. [control]
 ///
 /// For example, the copy is complete up to event 90 and the journal is at 100. The table applies event 101 and later
 /// events as they arrive. The loader adds events 91 to 100 from the log, and then the rows of the copy. Some rows may
@@ -59,12 +61,13 @@ class ValueLoader {
   const std::vector<std::string>& groups_;
   CopyState state_;             ///< the state most recently read
   Clock::time_point moved_at_;  ///< when the lowest saved number in `state_` last changed
-  /// Saved numbers that this loader set during the current load. No other node is saving from these numbers.
+  /// The saved numbers that this loader wrote during the current load, by group. While a group still has that number,
+  /// there is no point in waiting for another node to save its evicted events.
   std::map<std::string, std::uint64_t> written_;
-  Tag intact_{};                 ///< CopyState::intact at the previous load
-  std::set<std::string> added_;  ///< groups that this load added to the copy, which have nothing to lose
+  Tag intact_{};                 ///< the copy's token at the previous load; it changes when updates are lost
+  std::set<std::string> added_;  ///< groups that this load added to the copy, so skipping their events is no loss
   std::uint64_t floor_ = 0;
-  std::uint64_t margin_ = 0;  ///< how many event numbers to give up beyond those that the log has evicted
+  std::uint64_t margin_ = 0;  ///< how far to skip past the evicted events, to stay ahead of further eviction
   bool has_written_ = false;  ///< a state has been written since the last one was read
   bool has_loaded_ = false;
   Registration retry_;

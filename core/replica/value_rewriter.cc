@@ -16,8 +16,8 @@ bool needsRewrite(const CopyState& state, const CopyState& known, const std::vec
   if (state.log != Tag() && state.log != known.log) return false;
   const bool is_older = state.isOlderThan(known, groups);
   if (!state.isRewritten()) return is_older || state.intact != known.intact;
-  // The copy was rewritten from a table with the same origin as this node's. It can still lack changes, because the
-  // node that rewrote it may have other groups or may have saved less.
+  // Here, the copy was rewritten from a table that had been loaded from the same copy as this node's table. It can
+  // still lack changes, because the node that rewrote it may have other groups or may have saved less.
   if (state.intact == rewrittenToken(known.intact)) return is_older || !state.isRewritten(groups);
   // After any other rewrite, the copy takes precedence, because this node's table may be the incomplete one. The
   // exception is the very copy that `known` describes, if it has since been rolled back.

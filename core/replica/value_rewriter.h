@@ -20,10 +20,11 @@ namespace sse::replica {
 
 /// Replaces an incomplete saved copy with this node's complete table of current values. Owned by SavedValues. [control]
 ///
-/// A rewrite has three steps: it deletes the rows of channels that have no value, writes the values that had been saved
-/// before, and marks this node's groups as rewritten in the state record. Newer changes are then saved in the ordinary
-/// way. Other nodes with a complete table rewrite any further groups that they have. Every write changes
-/// CopyState::epoch, which makes all nodes reload the copy, so they agree even if the rewrite is interrupted.
+/// The copy has one row per channel, and a metadata record, its *state* (see value_copy.h). A rewrite has three steps:
+/// it deletes the rows of channels that have no value, writes the values that had been saved before, and marks this
+/// node's groups as rewritten in the state. Newer changes are then saved in the ordinary way. Other nodes with a
+/// complete table rewrite any further groups that they have. Every write changes CopyState::epoch, which makes all
+/// nodes reload the copy, so they agree even if the rewrite is interrupted.
 ///
 /// Each write is conditional on the state that was read just before it. It is sent only if the table has followed the
 /// same event log without a gap, up to every event that the copy contains. An older table can thus never replace newer
@@ -47,7 +48,7 @@ class ValueRewriter {
   /// Starts a rewrite. `known` is the copy's metadata when it was last consistent with the table. The table must still
   /// record every removal of a value that happened after the event numbers in `known.saved`.
   void rewrite(const CopyState& known);
-  /// Counts the pages that were read or written, so that a caller can see progress.
+  /// Returns how many batches of rows have been read or written, so that a caller can see progress.
   [[nodiscard]] std::uint64_t pagesDone() const { return pages_done_; }
 
  private:
@@ -69,7 +70,8 @@ class ValueRewriter {
   channel::CurrentValues& values_;
   CopyState known_;
   std::set<Tag> replaced_epochs_;  ///< epochs that the writes of the current rewrite have replaced
-  Tag written_token_{};            ///< CopyState::intact of the last successful write
+  /// The token (CopyState::intact) of the last successful write. If the copy has another, it was damaged or replaced.
+  Tag written_token_{};
   std::uint64_t pages_done_ = 0;
   Registration retry_;
 };
