@@ -12,7 +12,8 @@ namespace sse::resume {
 /// What a client has already received, or knows to be lost, when its stream starts. None of it is sent or reported
 /// again. A value type.
 struct Baseline {
-  /// The position within a run of a client that comes from another node. See channel::Runs::place.
+  /// For a client that comes from another node, the position in this node's journal up to which it has the run of
+  /// `channel`. See channel::Runs::place.
   struct Placed {
     std::string channel;
     std::uint64_t position = 0;
@@ -20,16 +21,18 @@ struct Baseline {
 
   std::vector<std::uint64_t> told;    ///< for each channel, the position up to which the client knows of losses
   std::uint64_t told_broadcasts = 0;  ///< like `told`, for broadcasts
-  std::vector<std::uint64_t> since;   ///< as channel::Query::since
-  std::vector<Identity> had;          ///< a version vector, sorted by epoch, of the events to skip
-  std::uint64_t had_until = 0;        ///< `had` applies to journal positions up to this one
-  std::vector<Placed> placed;         ///< takes precedence over `had` for the marks of these channels
-  std::uint64_t past_until = 0;       ///< backfilled events (channel::Arrivals) are sent up to this position
-  bool as_kept = false;               ///< the client requested only retained events, so eviction is not a loss
-  /// Despite `as_kept`, report a gap if a run is truncated or a pattern lacks events that its channels still have.
+  /// For each channel, and last for broadcasts, the position up to which events are skipped. May be empty.
+  std::vector<std::uint64_t> since;
+  std::vector<Identity> had;     ///< a version vector, sorted by epoch, of the events to skip
+  std::uint64_t had_until = 0;   ///< `had` applies to journal positions up to this one
+  std::vector<Placed> placed;    ///< takes precedence over `had` for the marks of these channels
+  std::uint64_t past_until = 0;  ///< backfilled events (channel::Arrivals) are sent up to this position
+  bool as_kept = false;          ///< the client requested only retained events, so eviction is not a loss
+  /// Even with `as_kept`, report a gap if a run is truncated, or if the history of a subscribed pattern has evicted
+  /// events that the matching channels still retain.
   bool wants_all_kept = false;
-  /// The client may have events that have not reached this node yet. An ID from this node would make the next node send
-  /// them again, so the client keeps its old ID for a while, unless it receives an event.
+  /// The client may have events that have not reached this node yet. If it later resumed with an ID from this node, it
+  /// would receive them again. It therefore keeps its old ID for a while, unless it receives an event.
   bool ahead = false;
 
   /// Returns true if the client has received `entry` from another node. With `skips_late`, `had` also applies after

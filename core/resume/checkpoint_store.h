@@ -18,13 +18,13 @@ namespace sse::resume {
 
 /// The checkpoints of one journal, oldest first. Owned by the CheckpointStore and used under its lock.
 ///
-/// It holds at most kMost checkpoints, with kMostNumbers numbers in total. When it is full, it evicts every second
-/// checkpoint of the older half, but keeps the oldest. It also keeps the newest expired checkpoint, which serves the
-/// positions before the next one.
+/// It holds at most kMost checkpoints, whose version vectors have at most kMostNumbers entries in total. When it is
+/// full, it evicts every second checkpoint of the older half, but keeps the oldest. It also keeps the newest expired
+/// checkpoint, which `find` needs for the positions between that checkpoint and the next.
 class CheckpointLog {
  public:
   static constexpr std::size_t kMost = 4096;
-  static constexpr std::size_t kMostNumbers = 262'144;  ///< at most 4 MiB; checkpoints share most of them
+  static constexpr std::size_t kMostNumbers = 262'144;  ///< at most 4 MiB; checkpoints share most vector entries
 
   /// Adds a checkpoint, replacing any with the same position. Positions may arrive in any order.
   void add(const Checkpoint& checkpoint, Clock::time_point now);
@@ -38,7 +38,8 @@ class CheckpointLog {
   /// Returns the oldest checkpoint at or after `position`.
   [[nodiscard]] std::optional<Checkpoint> findFrom(std::uint64_t position) const;
 
-  /// Returns the newest checkpoint that `seen` covers completely. A journal only grows, so a single search finds it.
+  /// Returns the newest checkpoint whose events are all in `seen`. Each checkpoint includes the events of the earlier
+  /// ones, so a single search finds it.
   [[nodiscard]] std::optional<Checkpoint> covered(const Seen& seen) const;
 
   [[nodiscard]] std::size_t size() const { return entries_.size(); }
@@ -57,7 +58,7 @@ class CheckpointLog {
 
   CheckpointCompactor compactor_;
   std::deque<Entry> entries_;  // sorted by position, without duplicates
-  std::size_t numbers_ = 0;    // total over all entries
+  std::size_t numbers_ = 0;    // total length of the checkpoints' version vectors
   Clock::time_point newest_;
 };
 

@@ -40,9 +40,9 @@ CompactCheckpoint CheckpointCompactor::compact(const Checkpoint& checkpoint) {
   const std::size_t shared = base_ ? commonPrefixLength(others, *base_) : 0;
   if (unchanged.size() <= shared) return {checkpoint, base_, shared};
 
-  // A new base could share more numbers, but takes memory itself. Create it only once keeping the old base has wasted
-  // as many numbers as the new one would hold. Otherwise nodes that publish only occasionally, and so keep changing the
-  // common prefix, would cause a new base for each checkpoint.
+  // A new base could share more vector entries, but takes memory itself. Create it only once keeping the old base has
+  // wasted as many entries as the new one would hold. Otherwise nodes that publish only occasionally, and so keep
+  // changing the common prefix, would cause a new base for each checkpoint.
   wasted_ += unchanged.size() - shared;
   if (wasted_ < unchanged.size()) return {checkpoint, base_, shared};
   wasted_ = 0;

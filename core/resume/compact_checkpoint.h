@@ -17,7 +17,8 @@ namespace sse::resume {
 /// exactly. An immutable value. [any]
 class CompactCheckpoint {
  public:
-  /// Stores `whole` without the vector entries at indexes 1 to `shared`. `base` must begin with those entries.
+  /// Stores `whole` without the vector entries at indexes 1 to `shared`. `base`, the list of entries that checkpoints
+  /// share, must begin with those entries.
   CompactCheckpoint(const Checkpoint& whole, std::shared_ptr<const std::vector<Identity>> base, std::size_t shared);
 
   [[nodiscard]] std::uint64_t position() const { return rest_.position; }
@@ -27,7 +28,7 @@ class CompactCheckpoint {
   [[nodiscard]] Checkpoint expand() const;
 
  private:
-  Checkpoint rest_;  ///< without the shared numbers
+  Checkpoint rest_;  ///< the checkpoint without the vector entries that are in `base_`
   std::shared_ptr<const std::vector<Identity>> base_;
   std::size_t shared_;
 };
@@ -39,7 +40,7 @@ class CheckpointCompactor {
 
  private:
   std::shared_ptr<const std::vector<Identity>> base_;
-  std::vector<Identity> previous_;  ///< the previous checkpoint's vector, without its first number
+  std::vector<Identity> previous_;  ///< the previous checkpoint's vector, without its first entry
   std::size_t wasted_ = 0;          ///< count of copied entries that an up-to-date `base_` would have shared
 };
 

@@ -7,11 +7,13 @@
 
 namespace sse::resume {
 
-/// The channels of one stream in this node's journal. Created for one plan; its arguments must outlive it.
+/// Gives the planner (planner.h), which decides where a stream starts, access to the stream's channels in this node's
+/// journal. Created for one call of the planner; its arguments must outlive it.
 class JoinedChannels final : public Channels {
  public:
-  /// `head` and `logs` are the result of joining the channels. `client` is the chosen client ID, or empty. `rights`
-  /// contains the channels whose restricted events the client may see, or is null for none.
+  /// `logs` are the channel logs that the stream has subscribed to with Journal::join, and `head` is the journal's
+  /// newest position at that time. `client` is the ID that the client chose, or empty. `rights` contains the channels
+  /// whose restricted events (EventKind::Restricted) the client may see, or is null for none.
   JoinedChannels(const channel::Journal& journal, std::span<channel::Log* const> logs, std::uint64_t head = 0,
                  std::string_view client = {}, const ChannelSet* rights = nullptr);
 

@@ -127,7 +127,8 @@ void OtherNodes::wait(const Seen& seen, std::vector<Identity> events, std::funct
   for (const auto& epoch : parts_.journal.history().strangers(seen.numbers())) one.strangers.push_back({epoch, 1});
 }
 
-/// Waits even if the tag is unknown, because the log may have a new tag that this node has not seen yet.
+/// Waits until the journal reaches the event ID `name`. It waits even if the ID's epoch is unknown, because the event
+/// log may have a new epoch that this node has not seen yet.
 void OtherNodes::await(const Identity& name, std::function<void()> answered) {
   if (isHere(name) || waiting_.size() >= kMaxWaiting) return answered();
   add(std::move(answered)).name = name;

@@ -77,7 +77,7 @@ class OtherNodes final : public Checkpoints {
     std::function<bool(const Tag& node)>
         linked;  ///< whether this node is connected to `node` and gets its events [any]
   };
-  /// `timeout`: history.peer_timeout.
+  /// `timeout` is how long to wait for peers: the option history.peer_timeout.
   OtherNodes(Parts parts, Duration timeout);
 
   [[nodiscard]] bool copying() const override { return copying_.load(std::memory_order_acquire); }
@@ -97,11 +97,11 @@ class OtherNodes final : public Checkpoints {
   void ask(const channel::Position& position, std::function<void()> answered);
 
  private:
-  /// A client that has events which this node may still get.
+  /// A resuming client that waits for this node to receive events that the client already has.
   struct Waiting {
     std::vector<Identity> strangers;  ///< epochs that were unknown when the client connected
     std::vector<Identity> events;     ///< events that the client has and that had not arrived here yet
-    std::optional<Identity> name;     ///< a position of the log that this node follows
+    std::optional<Identity> name;     ///< with an event log: the event ID that the journal must reach
     std::function<void()> answered;
     Registration timer;
   };

@@ -106,7 +106,7 @@ Plan startOnThisNode(std::uint64_t position, const channel::Position& name, std:
 
 struct SeenElsewhere : Seen {
   bool exact = false;            ///< if false, the client may also have events between the checkpoint and its position
-  std::vector<Identity> newest;  ///< the result of `newestEvents`
+  std::vector<Identity> newest;  ///< for each epoch, the newest event that the client is known to have
 };
 
 /// Returns what a client has received from another node, or nullopt if this node cannot determine that.
@@ -179,7 +179,8 @@ Plan startFromOtherNode(const channel::Position& position, std::string_view id, 
   return start;
 }
 
-/// Returns the ID that is furthest ahead in this node's journal. If no position is known here, the last one wins.
+/// Returns the ID that is furthest ahead in this node's journal. If none maps to a position here, returns the last ID
+/// that has the cluster's format, or else the first ID.
 const std::string& newestOf(const std::vector<std::string>& ids, const Channels& channels,
                             const Checkpoints& checkpoints) {
   const std::string* newest = &ids.front();
@@ -211,7 +212,7 @@ Plan planStart(const ResumeRequest& request, const Channels& channels, const Che
 
 // Channels with runs.
 
-/// Whether a client that resumes has the mark of `channel` with this position and id.
+/// Returns true if a resuming client has already received the run event of `channel` with this position and ID.
 bool hasMark(const Start& start, const std::string& channel, std::uint64_t position, const Identity& id) {
   const auto placed = std::ranges::find(start.placed, channel, &Baseline::Placed::channel);
   if (placed != start.placed.end()) return placed->position >= position;
@@ -228,7 +229,8 @@ bool resumesIntoTruncatedRun(const Start& start, std::size_t i, const channel::R
   return after >= std::min(channels.extent(i).floor, channels.evictedFromLog());
 }
 
-/// Starts the client at the run's Begin, or at its own position if it resumes. It receives nothing of the previous run.
+/// Starts the client at the beginning of the run, or at its own position if it resumes. It receives nothing of the
+/// previous run.
 void enterRun(Start& start, std::size_t i, const channel::Run& run, const ResumeRequest& request,
               const Channels& channels) {
   start.since[i] = request.resumes() ? run.dropped : run.start - 1;
@@ -245,7 +247,7 @@ void enterRun(Start& start, std::size_t i, const channel::Run& run, const Resume
   if (cut || dropped || truncated) addGapOnce(start, i, channels);
 }
 
-/// Whether the client's id is that of the End of one of its channels.
+/// Returns true if the client's Last-Event-ID identifies the event that ended the run of one of its channels.
 bool namesEnd(const Start& start, const Channels& channels) {
   const auto named = channel::parsePosition(start.last_event_id);
   for (std::size_t i = 0; named && i < channels.size(); ++i) {
@@ -272,7 +274,7 @@ void followRuns(Start& start, const ResumeRequest& request, const Channels& chan
     over = over && run->ended() && hasMark(start, channels.name(i), run->last, run->last_id);
     enterRun(start, i, *run, request, channels);
   }
-  // A client from another node may be positioned at the End and still lack earlier events.
+  // A client from another node may be positioned at the end of the run and still lack earlier events.
   const bool lacks = start.basis == Start::Basis::OtherNode && !start.gaps.empty() && !namesEnd(start, channels);
   start.nothing = (over && !lacks && !start.since.empty()) || (request.growing && !request.resumes() && !growing);
   if (!live || start.since.empty()) return;

@@ -15,7 +15,9 @@
 #include "resume/seen.h"
 #include "sse/event.h"
 
-/// Where the stream of a returning client starts. docs/internals/journal.md has every rule, with an example.
+/// The planner decides where a client's stream starts, and which gaps it receives. Its result, a *plan*, is either that
+/// start or a lookup that the caller must make before planning again. docs/internals/journal.md has every rule, with an
+/// example.
 namespace sse::resume {
 
 /// A gap quotes at most this many bytes of the client's Last-Event-ID. The IDs that nodes assign are shorter.
@@ -51,8 +53,8 @@ class Channels {
  public:
   virtual ~Channels() = default;
 
-  /// Converts `name` to a position of this node, which may not have been reached yet. Returns nullopt if the ID is from
-  /// another node or from before a restart.
+  /// Converts the event ID `name` to a position of this node, which may not have been reached yet. Returns nullopt if
+  /// the ID is from another node or from before a restart.
   [[nodiscard]] virtual std::optional<std::uint64_t> positionOf(const Identity& name) const = 0;
   /// True if the event log has skipped the number of `name`: the event that the client received there was lost.
   [[nodiscard]] virtual bool isSkipped(const Identity& /*name*/) const { return false; }
@@ -68,29 +70,34 @@ class Channels {
   [[nodiscard]] virtual std::uint64_t head() const = 0;
   [[nodiscard]] virtual std::size_t size() const = 0;
   [[nodiscard]] virtual std::string name(std::size_t channel) const = 0;
-  /// What is retained of a channel, and the position up to which it has lost events.
+  /// What is retained of a channel, and its *floor*: the position up to which it has lost events.
   [[nodiscard]] virtual channel::Extent extent(std::size_t channel) const = 0;
   /// Like `extent`, for broadcasts.
   [[nodiscard]] virtual channel::Extent broadcasts() const = 0;
   /// True if a channel has lost an event that is not in `seen`.
   [[nodiscard]] virtual bool misses(std::size_t channel, const Seen& seen) const = 0;
-  /// True if a channel has lost an event that has no position here, and is younger than the event at `position`.
+  /// True if a channel lacks an event that is newer than the one at `position`, and was lost before this node copied
+  /// the history from a peer. Such an event never had a position here, so the floor does not show its loss.
   [[nodiscard]] virtual bool lostLater(std::size_t /*channel*/, std::uint64_t /*position*/) const { return false; }
-  /// As channel::History::lostInBetween.
+  /// True if such a loss (see `lostLater`) follows a retained event after `position`, so that a reader of the retained
+  /// events would miss some in the middle.
   [[nodiscard]] virtual bool lostInBetween(std::size_t /*channel*/, std::uint64_t /*position*/) const { return false; }
-  /// As channel::History::lacksKept.
+  /// True if `channel` is a pattern whose own history lacks events that the matching channels still retain.
   [[nodiscard]] virtual bool lacksKept(std::size_t /*channel*/) const { return false; }
-  /// The end of the backfilled events that `position` is among; `position` if it is among none.
+  /// If `position` lies in a range of backfilled events, returns the end of that range. Otherwise returns `position`.
   [[nodiscard]] virtual std::uint64_t pastUntil(std::uint64_t position) const = 0;
-  /// The last `count` events that the client may see, or all of them.
+  /// Locates the last `count` events that the client may see, or all of them if there are fewer.
   [[nodiscard]] virtual channel::Newest newest(std::size_t count) const = 0;
   /// The position of the oldest retained event with this publisher-assigned ID.
   [[nodiscard]] virtual std::optional<std::uint64_t> oldestWith(std::string_view publisher_id) const = 0;
   /// The channel's run, or nullopt for an ordinary channel.
   [[nodiscard]] virtual std::optional<channel::Run> run(std::size_t /*channel*/) const { return std::nullopt; }
-  /// The next three are as in channel::Runs.
+  /// The position up to which the event log may hold marks of the channel that the client needs and this node has not
+  /// read, or 0 if there are none. Set `resumes` if the client may be in a run before the newest one.
   [[nodiscard]] virtual std::uint64_t unknownUpto(std::size_t /*channel*/, bool /*resumes*/) const { return 0; }
+  /// Finds where a client from another node resumes in the channel's run, and whether it needs a gap.
   [[nodiscard]] virtual channel::Placement place(std::size_t channel, const channel::Received& client) const = 0;
+  /// True if a client that starts at the beginning of the run would miss events that never reached this node.
   [[nodiscard]] virtual bool missesRun(std::size_t /*channel*/) const { return false; }
   /// The position up to which the event log is known to have evicted everything.
   [[nodiscard]] virtual std::uint64_t evictedFromLog() const { return 0; }
@@ -104,12 +111,12 @@ struct ResumeRequest {
   std::optional<std::size_t> last;          ///< `?last=N`; applies only without an ID
   bool peers_asked = false;                 ///< the peers have responded or timed out
   std::optional<std::uint64_t> log_says;    ///< result of AskLog::last: the position before the first of those events
-  std::optional<bool> log_reaches;          ///< result of AskLog::position
-  int recoveries = 0;                       ///< how often AskLog::recover has been done
+  std::optional<bool> log_reaches;          ///< whether the event log has reached AskLog::position
+  int recoveries = 0;                       ///< how often run state was loaded from the log for this request
   const char* failure = nullptr;            ///< error message if a recovery has failed; the client must retry
-  bool growing = false;                     ///< `?growing=true`; applies only without an ID
-  bool takes_gaps = true;                   ///< false for the clients of protocol plugins
-  std::optional<bool> log_keeps = {};       ///< result of AskLog::keeps_after
+  bool growing = false;                     ///< `?growing=true`: requires an open run; applies only without an ID
+  bool takes_gaps = true;                   ///< the client can receive `gap` events; false for protocol plugins
+  std::optional<bool> log_keeps = {};       ///< whether the event log has every event after AskLog::keeps_after
 
   /// True if the client had a stream before.
   [[nodiscard]] bool resumes() const { return !last_event_ids.empty() && last_event_ids.front() != "earliest"; }
@@ -118,23 +125,25 @@ struct ResumeRequest {
 /// Notifies the client that some events of a channel are unavailable.
 struct Gap {
   std::size_t channel = 0;  ///< index in the stream's list
-  std::string_view reason;  ///< as docs/subscribe.md lists them
+  std::string_view reason;  ///< one of the gap reasons in docs/subscribe.md
   channel::Extent kept;     ///< what is retained of the channel
   /// The gap follows the events up to this position. With the relay it is always 0, before the first event, because the
   /// client may resume on another node.
   std::uint64_t position = 0;
 };
 
-/// Start the stream here.
+/// The final plan: where the stream starts, and which gaps it receives.
 struct Start : Baseline {
   enum class Basis : std::uint8_t { End, Last, Earliest, ThisNode, OtherNode, PublisherId, Unknown };
   Basis basis = Basis::End;            ///< the kind of rule that chose this start
   std::optional<std::uint64_t> after;  ///< the stream starts after this position; if unset, with new events
   std::string last_event_id;           ///< the ID that was used
   std::vector<Gap> gaps;               ///< sorted by position
-  /// No stream is opened: the client has already received the End, or it requested a growing run and there is none.
+  /// No stream is opened: the client has already received the end of the run, or it requires an open run and there is
+  /// none.
   bool nothing = false;
-  std::vector<std::size_t> doubted;  ///< channels for channel::Runs::noteDoubt
+  /// Channels in which the client may have chunks of a run that this node has not seen; see channel::Runs::noteDoubt.
+  std::vector<std::size_t> doubted;
 };
 
 /// Ask the peers about this position, then plan again with `ResumeRequest::peers_asked`.
@@ -144,9 +153,10 @@ struct AskPeers {
 
 /// Query the transport's event log, then plan again with the result.
 struct AskLog {
-  std::size_t last = 0;        ///< find the start of this many last events, since memory has fewer
+  std::size_t last = 0;        ///< find the position before the last `last` events, which memory may lack
   std::uint64_t position = 0;  ///< if above 0, check whether the log has reached this position, which this node has not
-  std::vector<std::string> recover = {};  ///< channels to recover, since they may have a run unknown to this node
+  /// Channels whose run state must be loaded from the log, since they may have a run that is unknown to this node.
+  std::vector<std::string> recover = {};
   /// If set, check whether the log still has every event after this position. A client that cannot receive `gap` events
   /// must learn of a loss from the response headers, so its stream cannot start before the result is known.
   std::optional<std::uint64_t> keeps_after = {};
@@ -154,7 +164,7 @@ struct AskLog {
 
 using Plan = std::variant<Start, AskPeers, AskLog>;
 
-/// Pure: the same inputs give the same plan. [any]
+/// Decides where the stream starts, or which lookup is needed first. The same inputs produce the same plan. [any]
 [[nodiscard]] Plan plan(const ResumeRequest& request, const Channels& channels, const Checkpoints& checkpoints);
 
 /// Returns gaps for the unreported losses after the position `after`, and marks them as reported in `client`. [any]

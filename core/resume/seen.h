@@ -16,10 +16,13 @@ class Seen {
   /// If an epoch occurs several times, its highest number applies.
   explicit Seen(std::vector<Identity> numbers);
 
-  /// Returns what a client with the Last-Event-ID `id` has seen. `checkpoint` is from the sending node, at or before
-  /// the position there. Example: the id is `40-c~107-a`, and a had `{a: 99, b: 12, c: 30}` at 100. The client has
-  /// `{a: 107, b: 12, c: 40}`: a's own events up to the position, b's up to the checkpoint, c's up to the event itself.
-  /// (A node's own events are numbered by their positions.)
+  /// Returns what a client with the Last-Event-ID `id` has seen. `checkpoint` is from the node that issued the ID, at
+  /// or before the client's position there.
+  ///
+  /// For example, the ID `40-c~107-a` means event 40 of node c, which node a delivered at its position 107. If a's
+  /// checkpoint at position 100 is `{a: 99, b: 12, c: 30}`, the client has `{a: 107, b: 12, c: 40}`: a's own events up
+  /// to the position, b's up to the checkpoint, and c's up to the event itself. (A node's own events are numbered by
+  /// their positions.)
   static Seen at(const channel::Position& id, const Checkpoint& checkpoint);
 
   /// Returns the highest number seen of `epoch`, or 0 if none was seen.
@@ -30,7 +33,7 @@ class Seen {
   /// True if everything that a journal had at `checkpoint` was seen.
   [[nodiscard]] bool covers(const Checkpoint& checkpoint) const;
 
-  /// Sorted by epoch, each once.
+  /// Returns the version vector, sorted by epoch, with one entry per epoch.
   [[nodiscard]] const std::vector<Identity>& numbers() const { return numbers_; }
 
  private:
@@ -38,8 +41,9 @@ class Seen {
 };
 
 /// Returns, for each epoch, the newest event that a node needs in order to have everything that the client with `id`
-/// had at `checkpoint`. The checkpoint is from the node that issued the ID. Unlike positions, these events reach every
-/// peer. [any]
+/// had at `checkpoint`. The checkpoint is from the node that issued the ID. A peer can wait for these events to arrive.
+/// It could not wait for the result of Seen::at, whose entry for the issuing node is a position and need not be the
+/// number of any event. [any]
 [[nodiscard]] std::vector<Identity> newestEvents(const channel::Position& id, const Checkpoint& checkpoint);
 
 }  // namespace sse::resume

@@ -5,8 +5,9 @@
 
 #include "channel/values/value.h"
 
-/// Event IDs in a stream of current values. The format is `number.clean.head-epoch`, where `number` is the change
-/// number at channel::ValueCursor::place and the other parts are the cursor's fields of the same name. [any]
+/// Event IDs in a stream of current values. An ID encodes a reader's cursor (channel/values/value.h) as
+/// `number.clean.head-epoch`. Changes to values are numbered: the reader has every change up to `number`, it holds no
+/// value that was removed up to `clean`, and `head` was the newest change on the node that it last read from. [any]
 namespace sse::resume {
 
 /// Returns the event ID for `cursor`, or an empty string if the reader has nothing yet.
