@@ -1,8 +1,9 @@
+#include "transport/redis/config.h"
+
 #include <utility>
 
 #include "sse/config.h"
 #include "sse/url.h"
-#include "transport/redis/config.h"
 
 namespace sse::redis {
 
