@@ -20,6 +20,9 @@ const chunksPerShortRun = 10;
 export const loadConfig = {
   channels: [{ match: 'value/*', latest: true, history: { max_age: '2s' } }],
   history: { max_events: 1_000_000, max_bytes: '64MiB', max_age: '1h' },
+  // One process runs the clients of all scenarios. On a busy machine, it can stall for many seconds between opening a
+  // connection and sending the request.
+  limits: { header_time: '2m' },
 };
 
 const numbers = (count) => Array.from({ length: count }, (_, i) => i);
