@@ -31,8 +31,9 @@ bool awaitsWriter(const StoredLog& log, std::int64_t now_us) {
   return run->ending != Ending::Done && log.growth->active_us + std::int64_t{1000} * run->timeout_ms > now_us;
 }
 
-/// Returns true if a channel may still retain this entry of a view. For an entry with several channels, only eviction
-/// from the first is tracked, so it is assumed to be retained.
+/// Returns true if a channel log may still contain `entry`, and false if only views do. Store::logOf returns the log of
+/// the entry's first channel until that log evicts the entry. Other channels are not checked, so the result is always
+/// true for an entry with several channels.
 bool isInChannel(const Entry& entry) {
   return !ChannelPattern::isName(Store::logOf(entry).name()) || !entry.moreChannels().empty();
 }

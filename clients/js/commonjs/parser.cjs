@@ -43,7 +43,9 @@ class EventParser {
   /**
    * @param {string} chunk
    * @param {(event: StreamEvent) => void} onEvent
-   * @param {(word: string, text: string) => void} onNote Receives `id:` lines, and `had` and `current` comments.
+   * @param {(word: string, text: string) => void} onNote Receives the name and value of each `id:` line, and of two SSE
+   *   comments with version vectors: `: had` (the events that the client had when the stream opened) and `: current`
+   *   (the events that the node had when the stream caught up).
    */
   feed(chunk, onEvent, onNote = () => {
   }) {

@@ -35,9 +35,10 @@ bool isOfDeletedRun(const StoredLog& log, const WriterMark& mark, std::uint64_t 
   return log.extra().loss.of_run_at == INT64_MIN && (loss_anywhere == 0 || loss_anywhere < run.placed);
 }
 
-/// Returns true if `mark` may resume `run` at an outdated offset. A new writer starts at the length that its node
-/// knows, and this node has missed the events that the log evicted up to `skipped_upto`. Its gap at that position is
-/// not enough: a reader can receive those events from another node, and then resume here.
+/// Returns true if `mark` may resume `run` at an outdated offset. The event log evicted the events up to
+/// `skipped_upto` before this node read them, so the run may be longer than this node knows. A new writer that resumes
+/// here would then resend text. The caller adds a second gap, because a reader that received the evicted chunks from
+/// another node and then reconnected here is already past this node's gap at `skipped_upto`.
 bool mayResumeAtStaleOffset(const Run& run, const WriterMark& mark, std::uint64_t skipped_upto) {
   return run.growing() && skipped_upto >= run.placed && mark.run == run.id && mark.writer > run.writer;
 }
@@ -93,7 +94,8 @@ Admitted MarkIntake::admitFromLog(StoredLog& log, const Mark& mark, const Stampe
   const auto* written = std::get_if<WriterMark>(&mark);
   if (written != nullptr && written->basis.found == Basis::Found::EndedRun) run_state.follows_unknown = true;
   const bool after_loss = lossInLog() >= run_state.run.placed;
-  // A loss that is stored in the log needs no second gap, because every node reports it at the same position.
+  // Consider only events that this node missed but other nodes may have read. If the event log itself records the loss,
+  // every node sends a gap at the same position, so a reader cannot bypass that gap by switching nodes.
   const auto skipped_upto = loss_anywhere_ > names_.base() + retention_.log_loss ? loss_anywhere_ : 0;
   if (written != nullptr && mayResumeAtStaleOffset(run_state.run, *written, skipped_upto)) {
     run_state.run.needs_gap = true;
@@ -243,8 +245,8 @@ void MarkIntake::keepAlive(StoredLog& log, const Entry& entry, const Arrival& ar
   LocalRunState& run_state = *log.growth;
   Run& run = run_state.run;
   // An event that is clearly older than the run's latest activity was delayed by a network partition, and must not
-  // restart the writer timeout. Otherwise, a `lost` End that its node created during the partition could be accepted
-  // here.
+  // restart the writer timeout. The event's node may have declared the run lost during the partition, with an End that
+  // names this event as the last activity. If the event became Run::touched_id, RelayRules would accept that stale End.
   if (!names_.followsLog() && entry.publishedAt() + kUnsureAgeUs < run_state.newest_published_us) return;
   run_state.newest_published_us = std::max(run_state.newest_published_us, entry.publishedAt());
   const bool revives = !names_.followsLog() && run.ending == Ending::Lost && run.body.complete;

@@ -25,7 +25,7 @@ class Rereader {
   Rereader(const Rereader&) = delete;
   Rereader& operator=(const Rereader&) = delete;
 
-  /// [control] [started]
+  /// Reads the files again, and sets or clears the warning. Must not be called before Plugin::start. [control]
   void reread();
 
  private:

@@ -23,11 +23,11 @@ class Credentials {
   /// Empty for the default user.
   [[nodiscard]] const std::string& user() const { return user_; }
   [[nodiscard]] bool hasPassword() const { return password_.has_value(); }
-  /// Rereads the password file. Empty if there is no password. [started]
+  /// Rereads the password file. Empty if there is no password. Must not be called before Plugin::start.
   std::string password();
 
   [[nodiscard]] bool usesTls() const { return tls_ != nullptr; }
-  /// Rereads the certificate files. Null for plain TCP. [started]
+  /// Rereads the certificate files. Null for plain TCP. Must not be called before Plugin::start.
   std::shared_ptr<const TlsClient> tls();
 
  private:
