@@ -166,15 +166,6 @@ describe('subscribe', { concurrency: 6 }, () => {
     await until('it tries again', async () => (await b.metric('sse_stream_opened_total')) > 1);
   });
 
-  scenario('a thousand subscriptions take four streams', async (stage) => {
-    const node = await stage.node(quick);
-    const all = Array.from({ length: 1000 }, (_, n) => watch(stage, node, `c${n}`));
-    for (const each of all) await each.opened();
-    await publish(node, '/channel', { data: 1 });
-    for (const each of all) await each.gets([1]);
-    await until('four streams', async () => (await node.status()).totals.subscribers === 4);
-  });
-
   scenario('`last` works with a client id', async (stage) => {
     const node = await stage.node(quick);
     await publishAll(node, '/publish/c', [1, 2]);
@@ -214,4 +205,14 @@ test('a * in a plain name and an unknown option get a warning', (t) => {
   assert.match(unknown, /"lats" is unknown/);
   assert.match(last, /expected a whole number, got -1/);
   assert.deepEqual(others, []);
+});
+
+// This runs alone, because it blocks the event loop for long enough to trigger other subscriptions' timeouts.
+scenario('a thousand subscriptions take four streams', async (stage) => {
+  const node = await stage.node(quick);
+  const all = Array.from({ length: 1000 }, (_, n) => watch(stage, node, `c${n}`));
+  for (const each of all) await each.opened();
+  await publish(node, '/channel', { data: 1 });
+  for (const each of all) await each.gets([1]);
+  await until('four streams', async () => (await node.status()).totals.subscribers === 4);
 });
