@@ -260,9 +260,9 @@ TEST_CASE("the last events of channels are counted over all of them") {
   CHECK(before({"none"}, 20'000, 5) == 499);
   world.stream.erase(500);
   CHECK(before({"none"}, 20'000, 5) == 10'000);
-  // If a range has too many messages, only the newest event of the channel is found.
+  // The result is also exact if an older range has very many events of the channel.
   for (std::uint64_t i = 1'000; i <= 12'000; ++i) world.stream[i] = "sse.c.a";
-  CHECK(before({"a"}, 30'000, 5) == 11'999);
+  CHECK(before({"a"}, 30'000, 5) == 11'995);
 }
 
 TEST_CASE("few requests for large messages are in flight, and lost ones do not block the others") {
