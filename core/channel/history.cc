@@ -155,14 +155,13 @@ std::optional<Checkpoint> History::checkpointAt(std::uint64_t position) const {
   if (position > head || head - position > DeletedEntries::kMaxBehind) return std::nullopt;
   if (parts_.retention.lostWithoutRecord() > position) return std::nullopt;
   auto checkpoint = parts_.checkpoint(position);
-  const auto& firsts = parts_.intake.firsts;
-  const auto exclude = [&](const Identity& event) {
+  const auto exclude = [&](const Identity& event) SSE_REQUIRES(parts_.mutex) {
     if (event.origin == parts_.own) return true;
     const auto known = std::ranges::find(checkpoint.highest, event.origin, &Identity::origin);
     if (known == checkpoint.highest.end()) return false;
     // A client positioned before an epoch's first event must not appear to have part of that epoch, because the next
     // node that it connects to may not know the epoch yet.
-    const bool first = event.number == firsts.numberOf(known->origin);
+    const bool first = event.number == parts_.intake.firsts.numberOf(known->origin);
     known->number = first ? 0 : std::min(known->number, event.number - 1);
     return true;
   };
