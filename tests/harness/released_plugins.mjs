@@ -16,8 +16,8 @@ export function cached(name) {
 const commonFlags = ['-std=c++20', '-O0', `-I${join(root, 'core/sdk')}`];
 
 /** Runs the compiler of the build under test in the folder `cwd`, through ccache if the build uses it. */
-async function compiler(cwd, args) {
-  const [program, ...first] = [cached('SSE_CCACHE'), cached('CMAKE_CXX_COMPILER')].filter(Boolean);
+async function compiler(cwd, args, { useCache = true } = {}) {
+  const [program, ...first] = [useCache && cached('SSE_CCACHE'), cached('CMAKE_CXX_COMPILER')].filter(Boolean);
   const env = {
     ...process.env,
     CCACHE_BASEDIR: root,
@@ -39,7 +39,10 @@ async function precompileHeaders() {
   if (/clang/.test(cached('CMAKE_CXX_COMPILER'))) return [];
   const folder = join(build, 'released-plugins');
   writeFileSync(join(folder, 'common.h'), '#include "sse/config.h"\n#include "sse/host.h"\n');
-  await compiler(folder, [...commonFlags, '-x', 'c++-header', '-c', 'common.h', '-o', 'common.h.gch']);
+  // ccache ignores changed comments, but GCC recognizes a precompiled `#pragma once` header by a checksum of its text.
+  // With a cached result, GCC would therefore include such a header twice.
+  const args = [...commonFlags, '-x', 'c++-header', '-c', 'common.h', '-o', 'common.h.gch'];
+  await compiler(folder, args, { useCache: false });
   return ['-include', '../common.h', '-Winvalid-pch', '-Werror=invalid-pch'];
 }
 
