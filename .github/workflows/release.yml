@@ -34,8 +34,10 @@ jobs:
     env:
       SSE_MAINTAINER: ${{ github.repository_owner }} <${{ github.repository_owner }}@users.noreply.github.com>
     steps:
-      - name: Install git
-        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git
+      - name: Install git, and update the libraries that will be bundled
+        run: |
+          apt-get update -qq && apt-get upgrade -y -qq
+          apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
@@ -61,11 +63,14 @@ jobs:
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
+        debian: [12, 13]
     runs-on: ${{ matrix.runner }}
     permissions:
       contents: read
       packages: write
     env:
+      SSE_DEBIAN: ${{ matrix.debian }}
+      SUFFIX: ${{ matrix.debian == 13 && '-trixie' || '' }}
       GH_TOKEN: ${{ github.token }}
     steps:
       - uses: actions/checkout@v7
@@ -74,7 +79,7 @@ jobs:
           image=ghcr.io/${GITHUB_REPOSITORY,,}
           echo "$GH_TOKEN" | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
           scripts/release --push-part "$image"
-          docker run --detach --name node --publish 127.0.0.1:8080:8080 "$image:${GITHUB_REF_NAME#v}-$HOSTTYPE"
+          docker run --detach --name node --publish 127.0.0.1:8080:8080 "$image:${GITHUB_REF_NAME#v}$SUFFIX-$HOSTTYPE"
           curl --fail --retry 5 --retry-all-errors http://127.0.0.1:8080/readyz
           docker exec node sse-cluster probe http://127.0.0.1:8080 --round-trip news
 
@@ -99,6 +104,7 @@ jobs:
           echo "$GH_TOKEN" | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
           SSE_IMAGE_NAME=$image SSE_REPOSITORY=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY scripts/release --pack
           scripts/release --join "$image"
+          SSE_DEBIAN=13 scripts/release --join "$image"
           helm=$(scripts/tools/find-helm)
           echo "$GH_TOKEN" | "$helm" registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
           "$helm" push build/dist/sse-cluster-[0-9]*.tgz "oci://$image/charts"

@@ -4,13 +4,23 @@
 
 : "${image?}" "${revision?}" "${version:?}" "${out:?}" "${work:?}"
 
+# Debian 12 is the default, because users' plugins are built with its compiler.
+case ${SSE_DEBIAN:-12} in
+  12) image_tag=$version base_arguments=() ;;
+  13) image_tag=$version-trixie base_arguments=(--build-arg BASE=docker.io/library/debian:trixie-slim) ;;
+  *)
+    echo "release: expected SSE_DEBIAN to be 12 or 13, got \"$SSE_DEBIAN\"" >&2
+    exit 2 ;;
+esac
+
 has_docker() { command -v docker >/dev/null; }
 
 # build_image TAG
 build_image() {
   local builder
   builder=$(command -v docker || command -v podman) || { echo "release: needs docker or podman" >&2; return 1; }
-  "$builder" build --build-arg VERSION="$version" --build-arg REVISION="$revision" --tag "$image:$1" .
+  "$builder" build "${base_arguments[@]}" --build-arg VERSION="$version" --build-arg REVISION="$revision" \
+    --tag "$image:$1" .
 }
 
 # push_image TAG
@@ -25,13 +35,13 @@ push_image() {
 }
 
 join_images() {
-  local parts=("$image:$version"-{x86_64,aarch64})
+  local parts=("$image:$image_tag"-{x86_64,aarch64})
   if has_docker; then
-    docker buildx imagetools create --tag "$image:$version" "${parts[@]}"
-    docker buildx imagetools inspect "$image:$version" | sed -n 's/^Digest: *//p' >"$work/digest"
+    docker buildx imagetools create --tag "$image:$image_tag" "${parts[@]}"
+    docker buildx imagetools inspect "$image:$image_tag" | sed -n 's/^Digest: *//p' >"$work/digest"
   else
     podman manifest create "sse-cluster-$$" "${parts[@]/#/docker://}"
-    podman manifest push --digestfile "$work/digest" --rm "sse-cluster-$$" "docker://$image:$version"
+    podman manifest push --digestfile "$work/digest" --rm "sse-cluster-$$" "docker://$image:$image_tag"
   fi
 }
 

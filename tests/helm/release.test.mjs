@@ -25,7 +25,7 @@ const released = (builder, how, use) =>
     const [log, out] = [join(folder, 'log'), join(folder, 'out')];
     const PATH = pathWith(folder, log, { [builder]: builders[builder] }, tools);
     symlinkSync(helm, join(PATH, 'helm'));
-    const env = { ...process.env, PATH };
+    const env = { ...process.env, PATH, SSE_DEBIAN: '12' };
     const { status, stderr } = spawnSync(join(root, 'scripts/release'), [how, name, out], { env });
     assert.equal(status, 0, `${stderr}`);
     const [chart] = readdirSync(out).filter((file) => file.endsWith('.tgz'));
@@ -55,5 +55,22 @@ for (const builder of Object.keys(builders)) {
     released(builder, '--join', ({ image, calls }) => {
       assert.equal(image, `${name}@${digest}`);
       assert.match(calls, new RegExp(` create .*${name}:[\\d.]+-x86_64 .*${name}:[\\d.]+-aarch64$`, 'm'));
+    }));
+}
+
+for (const builder of Object.keys(builders)) {
+  test(`the Debian 13 image has tags of its own, and no chart: ${builder}`, () =>
+    withFolder((folder) => {
+      const [log, out] = [join(folder, 'log'), join(folder, 'out')];
+      const PATH = pathWith(folder, log, { [builder]: builders[builder] }, tools);
+      const env = { ...process.env, PATH, SSE_DEBIAN: '13' };
+      for (const mode of ['--push', '--push-part', '--join']) {
+        execFileSync(join(root, 'scripts/release'), [mode, name, out], { env });
+      }
+      const calls = readFileSync(log, 'utf8');
+      assert.match(calls, / build .*BASE=\S+debian:trixie-slim /);
+      const suffixes = [...calls.matchAll(/sse-cluster:[\d.]+(\S*)/g)].map((match) => match[1]);
+      assert.deepEqual(new Set(suffixes), new Set(['-trixie', '-trixie-x86_64', '-trixie-aarch64']));
+      assert.deepEqual(readdirSync(out), []);
     }));
 }
