@@ -67,7 +67,7 @@ test('/events.js keeps wrapped expressions and multi-line strings', async (t) =>
   const { text } = embedded(folder, 'EventsModule');
   const module = await import(`data:text/javascript,${encodeURIComponent(text)}`);
   assert.deepEqual(globalThis.probe(), expected);
-  assert.deepEqual(Object.keys(module), ['subscribe', 'values']);
+  assert.deepEqual(Object.keys(module), ['publisher', 'subscribe', 'values']);
   assert.match(text, /^\/\/ One event stream for a whole page/);
 });
 

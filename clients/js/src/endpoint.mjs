@@ -31,7 +31,7 @@ export class Endpoint {
     this.#names = names;
     this.platform = platform;
     this.options = options;
-    this.node = asDirectory(parseNodeUrl(String(options.node || '.'), platform.baseUrl()));
+    this.node = nodeUrl(platform, options.node);
     this.route = platform.routes.get(this.node.href) ?? { retry: 2000, pollUntil: 0, newestValueId: '' };
     platform.routes.set(this.node.href, this.route);
   }
@@ -107,6 +107,15 @@ export class Endpoint {
     const distance = Math.abs(expiryOf(token) - sentAt);
     return sentAt + Math.min(MAX_TRUST_MS, Math.max(MIN_TRUST_MS, distance));
   }
+}
+
+/**
+ * Resolves the `node` option to the base of the node's routes. It defaults to the node that served this module.
+ * @param {Platform} platform
+ * @param {string | URL} [node]
+ */
+export function nodeUrl(platform, node) {
+  return asDirectory(parseNodeUrl(String(node || '.'), platform.baseUrl()));
 }
 
 /**

@@ -9,9 +9,10 @@
 // The manual is docs/pages.md, and the sources are in clients/js.
 import { browser } from './browser.mjs';
 import { optionsAmong, splitQuery } from './options.mjs';
+import { createPublisher } from './publisher.mjs';
 import { PageSubscription } from './subscription.mjs';
 import { PageValues } from './values.mjs';
-/** @import { Channel, Options, ValuesOptions, ValuesQuery } from './index.mjs' */
+/** @import { Channel, Options, PublisherOptions, ValuesOptions, ValuesQuery } from './index.mjs' */
 
 /**
  * @param {Channel | readonly Channel[]} channels
@@ -28,4 +29,12 @@ export function subscribe(channels, options) {
  */
 export function values(query, options) {
   return new PageValues(browser, ...splitQuery(query, optionsAmong('values', options, arguments[2])));
+}
+
+/**
+ * Returns an object with a `publish` method; see docs/pages.md.
+ * @param {Partial<PublisherOptions>} [options]
+ */
+export function publisher(options) {
+  return createPublisher(options);
 }

@@ -1,6 +1,7 @@
 // The package's main entry point and its public types. Importing it has no side effects, so it is safe on a server.
 import { browser } from './browser.mjs';
 import { optionsAmong, splitQuery, withNode } from './options.mjs';
+import { createPublisher } from './publisher.mjs';
 import { PageSubscription } from './subscription.mjs';
 import { PageValues } from './values.mjs';
 
@@ -38,6 +39,21 @@ export function subscribe(channels, options) {
 export function values(query, options) {
   const [channels, all] = splitQuery(query, optionsAmong('values', options, arguments[2]));
   return new PageValues(browser, channels, withNode(all, 'values'));
+}
+
+/**
+ * Creates a publisher for the signed-in user, without contacting a node. It retries failed requests with an idempotency
+ * key, and publishes the events of each channel in the order of your calls. Reuse it until the user signs out.
+ * @param {PublisherOptions} options The node's URL, and the user's credentials.
+ * @returns {Publisher} It holds no connection, so you do not need to close it.
+ * @throws `TypeError` if `node` is missing, is not a URL or contains a password.
+ * @example
+ * const token = async () => (await fetch('/token')).text();
+ * const { publish } = publisher({ node: 'https://events.example.org', token });
+ * await publish('chat/lobby', { text: 'Hello' });
+ */
+export function publisher(options) {
+  return createPublisher(withNode(options, 'publisher'));
 }
 
 /**
@@ -165,4 +181,32 @@ export function values(query, options) {
  * @property {((error: RequestError) => void) | null} onerror Called when a request fails. Unless `closed` is true, the
  *   client retries.
  * @property {() => void} close Stops updating the map. No callback is called afterwards.
+ */
+
+/**
+ * The options of `publisher`.
+ * @typedef {object} PublisherOptions
+ * @property {string | URL} node The URL of a node or load balancer.
+ * @property {string | (() => string | Promise<string>)} [token] The token for the `Authorization` header, or a function
+ *   that fetches one. The function's result is reused for a minute, or until the node rejects it.
+ * @property {boolean} [withCredentials] Sends cookies to a node on another origin. Default: `false`.
+ */
+
+/**
+ * The result of `publisher`.
+ * @typedef {object} Publisher
+ * @property {(channel: string, data: unknown, options?: PublishOptions) => Promise<string>} publish Publishes `data` as
+ *   JSON, and resolves to the event's ID. It is rejected with a `RequestError` whose `name` is `Denied` for invalid or
+ *   insufficient credentials, `Refused` for another permanent rejection, or `Unavailable` if no node has accepted the
+ *   event within `retryTimeout`. In the last case, the event may still have been published.
+ */
+
+/**
+ * The options of `Publisher.publish`.
+ * @typedef {object} PublishOptions
+ * @property {string} [event] The event's name. Default: `message`.
+ * @property {string} [id] An ID of your own for the event.
+ * @property {boolean} [text] If true, `data` is a string and is published unchanged. Default: `false`.
+ * @property {string} [key] An idempotency key: repeating the call with it has no further effect. Default: random.
+ * @property {number} [retryTimeout] How many seconds a failed request is retried. Default: 30.
  */

@@ -56,7 +56,7 @@ scenario('the module for pages is served to everybody, and read by pages that ma
     assert.equal(headers['cache-control'], 'no-cache');
     assert.equal(headers['x-content-type-options'], 'nosniff');
     assert.equal(headers['access-control-allow-origin'], allowed);
-    assert.match(body, /^export \{ subscribe, values \};$/m);
+    assert.match(body, /^export \{ publisher, subscribe, values \};$/m);
     const again = await call(node, 'GET', '/events.js', { headers: { origin, 'if-none-match': headers.etag } });
     assert.deepEqual([again.status, again.headers['access-control-allow-origin']], [304, allowed]);
   }

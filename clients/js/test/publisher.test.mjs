@@ -1,0 +1,96 @@
+// The browser client's publisher, with real nodes. The server SDK's tests cover the details of retries and ordering.
+import assert from 'node:assert/strict';
+import test, { mock } from 'node:test';
+import { DenyFile, denyConfig, tokenOf } from '../../../tests/harness/bans.mjs';
+import { scenario } from '../../../tests/harness/stage.mjs';
+import { bearer } from '../../../tests/harness/tokens.mjs';
+import { until } from '../../../tests/harness/wait.mjs';
+import { publisher } from '../src/index.mjs';
+
+/** Starts a node. `delivered(last)` returns the data of all events of the channel `chat`, once `last` has arrived. */
+async function start(stage, config) {
+  const node = await stage.node(denyConfig(new DenyFile(stage, ['banned']).path, config));
+  const reader = await stage.subscribe(node, '/subscribe/chat', { headers: bearer(tokenOf('reader')) });
+  const delivered = async (last) => {
+    await until(`${last} arrives`, () => reader.datas.includes(last));
+    return reader.datas;
+  };
+  return { node: `http://127.0.0.1:${node.port}`, reader, delivered };
+}
+
+scenario('publish sends JSON or text, and returns the ID of the event', async (stage) => {
+  const { node, reader } = await start(stage);
+  const { publish } = publisher({ node, token: tokenOf('anna') });
+  const id = await publish('chat', { text: 'Grüße' }, { key: 'greeting' });
+  assert.equal(await publish('chat', { text: 'Grüße' }, { key: 'greeting' }), id);
+  await publish('chat', 'plain', { text: true, event: 'typing' });
+  const [first, second] = [await reader.next(), await reader.next()];
+  assert.deepEqual([first.id, first.data, second.event, second.data], [id, '{"text":"Grüße"}', 'typing', 'plain']);
+});
+
+scenario('calls that are not awaited arrive once and in order, although a response is lost', async (stage) => {
+  const { node, delivered } = await start(stage);
+  const send = fetch;
+  const spy = mock.method(globalThis, 'fetch').mock;
+  stage.defer(() => spy.restore());
+  spy.mockImplementationOnce(async (url, init) => {
+    await send(url, init);
+    throw new TypeError('Failed to fetch');
+  });
+  const { publish } = publisher({ node, token: tokenOf('anna') });
+  const numbers = Array.from({ length: 200 }, (_, i) => i);
+  await Promise.all(numbers.map((number) => publish('chat', number)));
+  await publisher({ node, token: tokenOf('bob') }).publish('chat', 200);
+  assert.deepEqual(await delivered('200'), [...numbers, 200].map(String));
+});
+
+scenario('more calls than the burst of the rate limit are all published, in order', async (stage) => {
+  const { node, delivered } = await start(stage, { limits: { user_rate: 10, user_burst: 10 } });
+  const { publish } = publisher({ node, token: tokenOf('anna') });
+  const numbers = Array.from({ length: 20 }, (_, i) => i);
+  const oversized = assert.rejects(publish('chat', 'x'.repeat(20_000)), { name: 'Refused', code: 'too-large' });
+  await Promise.all([oversized, ...numbers.map((number) => publish('chat', number))]);
+  assert.deepEqual(await delivered('19'), numbers.map(String));
+});
+
+const staleClaims = { 'has expired': { exp: 1 }, 'lacks a new permission': { sse: { publish: ['other'] } } };
+for (const [problem, claims] of Object.entries(staleClaims)) {
+  scenario(`a token that ${problem} is replaced, and the new one is reused`, async (stage) => {
+    const { node, delivered } = await start(stage);
+    let calls = 0;
+    const { publish } = publisher({ node, token: async () => tokenOf('anna', ++calls === 1 ? claims : {}) });
+    await publish('chat', 1);
+    await publish('chat', 2);
+    assert.deepEqual(await delivered('2'), ['1', '2']);
+    assert.equal(calls, 2);
+  });
+}
+
+scenario('a call is denied if a fresh token is rejected too', async (stage) => {
+  const { node } = await start(stage);
+  const rejected = { 401: tokenOf('banned'), 403: tokenOf('anna', { sse: { publish: ['other'] } }) };
+  for (const [status, text] of Object.entries(rejected)) {
+    const token = mock.fn(() => text);
+    await assert.rejects(publisher({ node, token }).publish('chat', 1), { name: 'Denied', status: Number(status) });
+    assert.equal(token.mock.callCount(), 2);
+  }
+});
+
+test('requests keep a path prefix, send cookies on request, and end with retryTimeout', async (t) => {
+  const spy = t.mock.method(globalThis, 'fetch', async () => new Response('Bad gateway', { status: 502 })).mock;
+  for (const path of ['/sse', '/sse/', '/sse/events.js?v=2']) {
+    const { publish } = publisher({ node: `https://app.example.org${path}`, withCredentials: true });
+    await assert.rejects(publish('chat', 1, { retryTimeout: 0 }), { name: 'Unavailable', status: 502 });
+    const [url, { credentials }] = spy.calls.at(-1).arguments;
+    assert.deepEqual([url, credentials], ['https://app.example.org/sse/publish?wait=brief', 'include']);
+  }
+  assert.equal(spy.callCount(), 3);
+});
+
+test('mistakes in the options are reported', (t) => {
+  const warn = t.mock.method(console, 'warn', () => {}).mock;
+  assert.throws(() => publisher(), /publisher: expected the option node/);
+  assert.throws(() => publisher({ node: 'https://ann:pw@example.org' }), /without a user name or password/);
+  publisher({ node: 'https://example.org', secret: 'x' });
+  assert.match(warn.calls[0].arguments[0], /"secret" is unknown/);
+});
