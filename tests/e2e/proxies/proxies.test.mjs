@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { blocks, documented } from '../../harness/documented.mjs';
 import { missing } from '../../harness/fronts.mjs';
-import { publish } from '../../harness/http.mjs';
+import { call, publish } from '../../harness/http.mjs';
 import { proxyCases } from '../../harness/proxy_cases.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { Reader } from '../../harness/stream.mjs';
@@ -34,16 +34,25 @@ scenario(
 );
 
 scenario(
-  'nginx serves the nodes under a path prefix',
+  'nginx serves the nodes under a path prefix, and keeps encoded characters',
   async (stage) => {
     const prefixed = `location = /readyz { proxy_pass http://sse_cluster; } ${blocks('nginx')[2]}`;
-    const front = await documented(stage, 'nginx', [await stage.node()], [
+    const node = await stage.node({ presence: { channels: ['room/*'] } });
+    const front = await documented(stage, 'nginx', [node], [
       ['location / {\n    proxy_pass http://sse_cluster;', prefixed],
     ]);
     await publish(front, '/sse/publish/orders%2F42', { data: 1 });
     const reader = new Reader(front, '/sse/subscribe?channel=orders%2F42&last=1');
     stage.defer(() => reader.close());
     assert.equal((await reader.next()).data, '1');
+
+    const room = encodeURIComponent('room//ü 100%?');
+    const member = await stage.subscribe(front, `/sse/channel/${room}/client/ann?presence=true`);
+    assert.equal(member.status, 200);
+    assert.equal(JSON.parse((await member.next()).data).channel, 'room//ü 100%?');
+    assert.equal((await call(front, 'GET', `/sse/channels/${room}/clients`)).json().clients[0].client, 'ann');
+    assert.equal((await call(front, 'DELETE', '/sse/channel/orders%2F42')).status, 204);
+    assert.equal((await call(front, 'GET', '/%73se/readyz')).status, 404);
   },
   { skip: missing },
 );
