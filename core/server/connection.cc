@@ -10,6 +10,7 @@
 #include "http/head_parser.h"
 #include "http/http2_session.h"
 #include "http/last_post.h"
+#include "server/cache_policy.h"
 #include "server/http_server.h"
 #include "server/rest_of_head.h"
 
@@ -348,9 +349,11 @@ void Connection::respond(int status, std::string_view content_type, std::string_
   if (closed_) return;
   if (pieces_) leavePieces();
   if (refuses(status, content_type, body)) server_.handler_.onRefused(*this, status, content_type, body);
+  if (observer_) std::exchange(observer_, nullptr)->onResponse(status);
   const bool bodiless = unsized(status, content_type, body);
   auto headers = asHeaders(headers_);
   headers.insert(headers.end(), extra.begin(), extra.end());
+  addDefaultCachePolicy(headers, asked_);
   http::appendHead(out_, status, framing_.minor, framing_.keep_alive, server_.date(), content_type,
                    bodiless ? std::nullopt : std::optional<std::size_t>(body.size()), headers);
   if (!framing_.head_only && !bodiless) out_ += body;

@@ -86,6 +86,13 @@ class BodyReader {
   ~BodyReader() = default;
 };
 
+/// Receives the status of one response. Owned by its Exchange, which destroys it without a call if it closes first.
+class ResponseObserver {
+ public:
+  virtual ~ResponseObserver() = default;
+  virtual void onResponse(int status) = 0;
+};
+
 /// One request and the place of its answer: an HTTP/1 connection, or a stream of HTTP/2. Owned by its server, lives on
 /// its loop, to the end of the turn in which it closed.
 class Exchange {
@@ -106,7 +113,7 @@ class Exchange {
   /// When the loop began to read the request. For a pipelined request it may be the time of an earlier one. [loop]
   [[nodiscard]] Clock::time_point receivedAt() const { return received_at_; }
 
-  /// Answers the request being handled, or held. HEAD gets the head alone. [loop]
+  /// Answers the request being handled, or held. HEAD gets the head alone. Cache-Control defaults to no-store. [loop]
   virtual void respond(int status, std::string_view content_type, std::string_view body,
                        std::span<const http::Header> extra = {}) = 0;
   /// The same as a problem document; 4xx that lose framing are the connection's own business. [loop]
@@ -120,6 +127,9 @@ class Exchange {
   }
   /// For a publish: `{"id":"…"}` with 200. [loop]
   virtual void respondId(std::string_view id) = 0;
+  /// Sets the observer of the next call of `respond`. [loop]
+  void observe(std::unique_ptr<ResponseObserver> observer) { observer_ = std::move(observer); }
+  [[nodiscard]] ResponseObserver* observer() const { return observer_.get(); }
   /// Header lines, each with CRLF, that every response of this request carries. [loop]
   void setHeaders(std::string lines) { headers_ = std::move(lines); }
   void addHeaders(std::string_view lines) { headers_ += lines; }
@@ -203,6 +213,7 @@ class Exchange {
   }
 
   std::string headers_;
+  std::unique_ptr<ResponseObserver> observer_;
   BodyReader* reader_ = nullptr;
   const http::Head* asked_ = nullptr;
   Clock::time_point received_at_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "http/head_parser.h"
+#include "server/cache_policy.h"
 #include "server/http2_connection.h"
 #include "server/http2_server.h"
 #include "server/http_server.h"
@@ -17,11 +18,17 @@ const net::TlsSession* Http2Exchange::tls() const { return connection_.tls(); }
 
 void Http2Exchange::respond(int status, std::string_view content_type, std::string_view body,
                             std::span<const http::Header> extra) {
+  sendResponse(status, content_type, body, extra, /*needs_cache_policy=*/true);
+}
+
+void Http2Exchange::sendResponse(int status, std::string_view content_type, std::string_view body,
+                                 std::span<const http::Header> extra, bool needs_cache_policy) {
   if (incoming && incoming->inPieces()) leavePieces();
   if (closed_ || answering() || streaming_) return;
   if (refuses(status, content_type, body)) {
     connection_.server_.handler_.onRefused(*this, status, content_type, body);
   }
+  if (observer_) std::exchange(observer_, nullptr)->onResponse(status);
   const bool bodiless = unsized(status, content_type, body);
   const std::string length = std::to_string(body.size());
   std::vector<http::Header> lines{{"date", connection_.server_.http_.date()}};
@@ -30,6 +37,7 @@ void Http2Exchange::respond(int status, std::string_view content_type, std::stri
   const auto more = asHeaders(headers_);
   lines.insert(lines.end(), more.begin(), more.end());
   lines.insert(lines.end(), extra.begin(), extra.end());
+  if (needs_cache_policy) addDefaultCachePolicy(lines, asked_);
   const bool head_only = bodiless || framing_.head_only || body.empty();
   connection_.session_.respond(*this, status, lines, head_only);
   body_ = std::make_unique<std::string>(head_only ? std::string_view() : body);
@@ -41,7 +49,8 @@ void Http2Exchange::respondId(std::string_view id) {
   std::string body = "{\"id\":\"";
   body += id;
   body += "\"}";
-  respond(200, "application/json", body);
+  // Caches store the response to a POST only if it explicitly allows that (RFC 9110 9.3.3).
+  sendResponse(200, "application/json", body, {}, /*needs_cache_policy=*/false);
 }
 
 Upstream Http2Exchange::beginStream(std::string_view type, AfterStream /*after*/) {

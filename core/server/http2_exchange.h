@@ -48,6 +48,8 @@ class Http2Exchange final : public Exchange, public net::Outlet, public http::Ht
 
  private:
   friend class Http2Connection;
+  void sendResponse(int status, std::string_view content_type, std::string_view body,
+                    std::span<const http::Header> extra, bool needs_cache_policy);
   Given giveLive(std::size_t room);
   /// Gives the reader what has come of its body.
   void handPieces();

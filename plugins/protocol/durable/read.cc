@@ -168,7 +168,7 @@ std::vector<Reading::Stretch> behind(const Found& found, std::vector<Reading::St
 }
 
 Next answerEvents(Reader reader, const Found& found, std::vector<Reading::Stretch> stretches) {
-  auto head = reply(200, {{"Cache-Control", "no-cache"}});
+  auto head = reply(200, {{"Cache-Control", "private, no-cache"}});
   head.type = "text/event-stream";
   if (!isText(reader.stream)) head.headers.emplace_back("Stream-SSE-Data-Encoding", "base64");
   head.body = eventsOf(reader, found);

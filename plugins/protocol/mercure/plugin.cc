@@ -293,10 +293,15 @@ Result<std::optional<Grants>> readGrants(const std::string& claims, const TokenC
 /// The fields of a form or a query, decoded, in their order.
 class Fields {
  public:
-  void add(std::string_view form) {
+  static constexpr std::size_t kMaxFields = 1000;
+  static constexpr const char* kTooMany = "form: expected at most 1000 fields, with at most 100 topics";
+
+  /// Returns false if there are more than kMaxFields fields.
+  [[nodiscard]] bool add(std::string_view form) {
     forEachParam(form, [this](std::string_view name, std::string_view value) {
-      list_.emplace_back(formDecode(name), formDecode(value));
+      if (list_.size() <= kMaxFields) list_.emplace_back(formDecode(name), formDecode(value));
     });
+    return list_.size() <= kMaxFields;
   }
 
   [[nodiscard]] const std::vector<std::pair<std::string, std::string>>& list() const { return list_; }
@@ -407,7 +412,8 @@ Result<std::vector<std::string>> topicsOf(Host& host, std::string_view origin, c
   std::size_t matchers = 0;
   for (const auto& [name, value] : fields.list()) {
     const auto wrong = [&name](std::string_view text) {
-      return Error{Code::InvalidArgument, std::string(name).append(": ").append(text)};
+      constexpr std::size_t kLongestShown = 64;
+      return Error{Code::InvalidArgument, name.substr(0, kLongestShown).append(": ").append(text)};
     };
     if (name != "topic" && !sameWithoutCase(name.substr(0, 5), "match")) continue;
     if (name != "topic" && name != "match" && name != "match_exact" && name != "match_urlpattern") {
@@ -510,16 +516,16 @@ class Mercure final : public Protocol {
                           "Origin: this header or Referer is required when the token is sent in a cookie");
     }
     Fields fields;
-    fields.add(request.body);
+    if (!fields.add(request.body)) return problem(413, Fields::kTooMany);
     Publication update;
     for (const auto& [name, value] : fields.list()) {
       if (name != "topic" || std::ranges::find(update.channels, value) != update.channels.end()) continue;
       if (auto wrong = topicProblem(value); !wrong.empty()) return problem(400, std::move(wrong));
       if (value.size() > kLongestTopic) return problem(413, "topic: expected at most 256 bytes");
+      if (update.channels.size() == kMaxTopics) return problem(413, "topic: expected at most 100");
       update.channels.push_back(value);
     }
     if (update.channels.empty()) return problem(400, "topic: expected at least one");
-    if (update.channels.size() > kMaxTopics) return problem(413, "topic: expected at most 100");
     if (const auto read = readUpdate(fields, update); !read) return problem(400, read.error().text);
     const auto& grants = std::get<std::optional<Grants>>(verified);
     if (const auto* topic = grants ? grants->refused(update.channels) : nullptr) {
@@ -542,8 +548,7 @@ class Mercure final : public Protocol {
     auto verified = grantsOf(request);
     if (auto* reply = std::get_if<Reply>(&verified)) return std::move(*reply);
     Fields fields;
-    fields.add(request.query);
-    fields.add(request.body);
+    if (!fields.add(request.query) || !fields.add(request.body)) return problem(400, Fields::kTooMany);
     auto topics = topicsOf(*host_, request.base, fields);
     if (!topics) return problem(400, topics.error().text);
     Subscription stream{*std::move(topics)};
@@ -602,7 +607,7 @@ class Mercure final : public Protocol {
             *document,
             {{"Link", link},
              {"ETag", "\"" + present.last_event_id + "\""},
-             {"Cache-Control", "must-revalidate"},
+             {"Cache-Control", "private, must-revalidate"},
              {"Access-Control-Expose-Headers", "Link, ETag"}}};
   }
 
