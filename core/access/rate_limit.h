@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/user_rate.h"
 #include "match/pattern.h"
 
 namespace sse::access {
@@ -89,6 +90,7 @@ class ChannelRates {
 /// How many publishes a second the node takes.
 struct PublishRates {
   RateLimit of_publisher;
+  UserRate of_user;
   ChannelRates of_channel;
 };
 

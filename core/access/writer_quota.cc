@@ -7,10 +7,10 @@ void WriterQuota::set(const Limits& limits) {
   limits_ = limits;
 }
 
-std::unique_ptr<WriterQuota::Place> WriterQuota::enter(const std::string& who) {
+std::unique_ptr<WriterQuota::Place> WriterQuota::enter(const std::string& who, std::size_t max_writers) {
   const std::lock_guard lock(mutex_);
   Use& use = uses_[who];
-  if (use.writers >= limits_.writers) return nullptr;
+  if (use.writers >= limits_.writers || use.writers >= max_writers) return nullptr;
   ++use.writers;
   return std::make_unique<Place>(*this, who);
 }

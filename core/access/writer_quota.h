@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -45,8 +46,8 @@ class WriterQuota {
   /// Changes the limits. Existing writers keep what they have reserved. [any]
   void set(const Limits& limits);
   /// Reserves a slot for one more writer of `who`, which is an identity or address as encoded by RateLimit. Returns
-  /// null if that publisher has reached its limit. [any]
-  [[nodiscard]] std::unique_ptr<Place> enter(const std::string& who);
+  /// null if that publisher has reached its limit, or already has `max_writers`. [any]
+  [[nodiscard]] std::unique_ptr<Place> enter(const std::string& who, std::size_t max_writers = SIZE_MAX);
 
  private:
   struct Use {

@@ -14,6 +14,8 @@ using Verdict = Decision::Verdict;
 
 /// Maximum number of pending asynchronous decisions for one request.
 constexpr std::size_t kMaxAsked = 64;
+/// Maximum number of channels of one request that are rejected one by one.
+constexpr std::size_t kMaxRejectedChannels = 1000;
 
 Decision unavailable(const char* reason) { return {.verdict = Verdict::Unavailable, .reason = reason}; }
 
@@ -123,7 +125,9 @@ bool Authorizer::decideEach(const Request& request, Action action, std::span<con
   const auto ticket = parts_.waiting.ticket();
   const auto credentials = access::credentialsOf(request.head, parts_.cookie);
   const auto gathering = std::make_shared<Gathering>();
+  std::size_t allowed = 0;
   for (const auto channel : channels) {
+    if (gathering->verdicts.size() - allowed > kMaxRejectedChannels) break;
     auto& decision = gathering->verdicts[std::string(channel)];
     if (gathering->open == kMaxAsked) {
       decision = unavailable(
@@ -133,6 +137,7 @@ bool Authorizer::decideEach(const Request& request, Action action, std::span<con
     }
     const auto question = parts_.waiting.ticket();
     decision = ask(request, *credentials, {action, {&channel, 1}, {}}, question);
+    if (decision.verdict == Verdict::Allow) ++allowed;
     if (decision.verdict != Verdict::Later) continue;
     ++gathering->open;
     asked_[question] = [this, ticket, gathering, next, place = &decision](const Decision& answer) {

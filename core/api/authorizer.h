@@ -98,7 +98,7 @@ class Authorizer {
 
   /// Like `decide`, but decides on each channel separately. Call it only after `decide` has denied the channels as a
   /// whole. `channels` must not contain duplicates. If too many decisions are pending, the remaining channels are
-  /// rejected with the advice to send a smaller batch. [loop]
+  /// rejected with the advice to send a smaller batch. After 1,000 rejections, the rest get no decision. [loop]
   bool decideEach(const Request& request, Action action, std::span<const std::string_view> channels,
                   std::function<void(const Request&, const Verdicts&)> next);
 

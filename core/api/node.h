@@ -107,6 +107,9 @@ struct ApiMetrics : publish::Counters {
       metrics.counter("sse_api_pages_refused_total",
                       "requests for /metrics, /status and /channels rejected because too many were in progress");
   Counter& limited_rate = limited("limits.publish_rate");
+  Counter& limited_user_rate = limited("limits.user_rate");
+  Counter& limited_user_burst = limited("limits.user_burst");
+  Counter& limited_malformed = limited("malformed lines");
   Counter& limited_channel_rate = limited("channels.publish_rate");
   Counter& limited_clients = limited("limits.clients_per_channel");
   Counter& limited_identity = limited("limits.streams_per_identity");

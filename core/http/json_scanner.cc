@@ -269,10 +269,12 @@ Result<void> setText(Member member, std::string_view json, std::optional<std::st
 }
 
 /// The strings of an array that was scanned before; none if it is no array or holds anything else.
+/// It stops after far more strings than an event may have channels, to bound the cost of an oversized list.
 std::vector<std::string> textsOf(std::string_view json) {
+  constexpr std::size_t kMaxTexts = 1000;
   std::vector<std::string> texts;
   if (json.front() != '[') return {};
-  for (json.remove_prefix(1); !json.empty(); json.remove_prefix(1)) {
+  for (json.remove_prefix(1); !json.empty() && texts.size() < kMaxTexts; json.remove_prefix(1)) {
     if (std::string_view(" \t\r\n,]").find(json.front()) != std::string_view::npos) continue;
     if (json.front() != '"') return {};
     std::size_t end = 1;

@@ -9,6 +9,17 @@
 #include "sse/transport.h"
 
 namespace sse::kernel {
+namespace {
+
+access::UserRate::Config userRateOf(const config::Values& values) {
+  if (!values.has("limits.user_rate")) return {};
+  const auto rate = values.integer("limits.user_rate");
+  const auto burst = values.has("limits.user_burst") ? values.integer("limits.user_burst") : 2 * rate;
+  const auto& exempt = values.list("limits.user_exempt");
+  return {static_cast<std::uint64_t>(rate), static_cast<std::uint64_t>(burst), {exempt.begin(), exempt.end()}};
+}
+
+}  // namespace
 
 NodeApi::NodeApi(Parts parts)
     : parts_(std::move(parts)), log_(parts_.logs.logger("server")), counters_(parts_.metrics) {
@@ -73,6 +84,7 @@ void NodeApi::serveExports(Bus& bus, api::Scans::ReadLog read_log) {
 void NodeApi::setPublishLimits(const config::Values& values) {
   const char* key = "limits.publish_rate";
   shared_.publish_rates.of_publisher.set(values.has(key) ? static_cast<std::uint64_t>(values.integer(key)) : 0);
+  shared_.publish_rates.of_user.set(userRateOf(values));
   const char* lines = "limits.unfinished_lines";
   const auto usual = std::max(values.size("history.budget") / 4, 4 * values.size("limits.body"));
   const auto bytes = values.has(lines) ? values.size(lines) : usual;

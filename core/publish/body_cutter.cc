@@ -31,16 +31,22 @@ bool isErrorLine(std::string_view line) {
   return line.starts_with("error:") || line.starts_with('{') || line.starts_with("[{") || line == "[";
 }
 
+/// Finds the first syntax error without building a document, which would take many times the memory of its text.
+struct SyntaxCheck : nlohmann::detail::json_sax_acceptor<nlohmann::json> {
+  std::size_t error_at = 0;
+
+  // NOLINTNEXTLINE(readability-identifier-naming): the name belongs to the library's SAX interface
+  bool parse_error(std::size_t position, const std::string& /*token*/, const nlohmann::json::exception& /*error*/) {
+    error_at = position;
+    return false;
+  }
+};
+
 /// Returns true for truncated JSON such as `{"text":"lo wo`, but false for `[DONE]`, which cannot become valid JSON.
 bool isUnfinishedJson(std::string_view data) {
   if (!data.starts_with('{') && !data.starts_with('[')) return false;
-  try {
-    return nlohmann::json::parse(data).is_discarded();
-  } catch (const nlohmann::json::parse_error& error) {
-    return error.byte > data.size();
-  } catch (const nlohmann::json::out_of_range&) {
-    return false;
-  }
+  SyntaxCheck check;
+  return !nlohmann::json::sax_parse(data, &check) && check.error_at > data.size();
 }
 
 Error brokenStream(const char* what, std::string_view text) {

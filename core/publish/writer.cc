@@ -434,24 +434,37 @@ bool Writer::filter(const BodyCutter::Cut& cut, Filters::Changes& changes) {
   return true;
 }
 
+Result<bool> Writer::admit(BodyCutter::Cut& cut, Filters::Changes& changes) {
+  if (held_changes_) {
+    changes = std::move(*held_changes_);
+    held_changes_.reset();
+  } else {
+    if (auto fits = client_->mayStore(at_, cut); !fits || !*fits) return fits;
+    if (!client_->mayPublish()) return false;
+    if (appender_.shared().filters.empty()) return true;
+    if (!filter(cut, changes)) return *filter_error_;
+  }
+  if (changes.event) cut.event = *changes.event;
+  if (changes.data) cut.data = *changes.data;
+  auto fits = client_->mayStore(at_, cut);
+  if (!fits || !*fits) held_changes_ = std::make_unique<Filters::Changes>(std::move(changes));
+  return fits;
+}
+
 /// Splits the buffered input into chunks. If an error follows valid events, the next call returns it, so that those
 /// events are appended first.
 Result<Submissions> Writer::cutPieces() {
   if (filter_error_) return *filter_error_;
-  const bool has_filters = !appender_.shared().filters.empty();
   Filters::Changes changes;
   Submissions pieces;
   while (on_way_ + pieces.size() < InflightLimiter::kLot && !unread().empty() && cuts_ < slice_) {
     auto cut = cutter_.cut(unread(), at_ == 0, body_ended_ && !config_.pauses());
     if (!cut && pieces.empty()) return cut.error();
     if (!cut || cut->size == 0) break;
-    held_back_ = cut->data && !client_->mayPublish();
-    if (held_back_) break;
-    if (has_filters && cut->data) {
-      if (!filter(*cut, changes)) return pieces.empty() ? Result<Submissions>(*filter_error_) : std::move(pieces);
-      if (changes.event) cut->event = *changes.event;
-      if (changes.data) cut->data = *changes.data;
-    }
+    const auto admitted = cut->data ? admit(*cut, changes) : Result<bool>(true);
+    if (!admitted && pieces.empty()) return admitted.error();
+    held_back_ = admitted && !*admitted;
+    if (!admitted || held_back_) break;
     consume(cut->size);
     if (++cuts_ == kMinSlice) {
       slice_ = std::clamp(appender_.shared().journal.history().eventsPerStep(), kMinSlice, kSlice);

@@ -83,6 +83,9 @@ class Writer final : public std::enable_shared_from_this<Writer> {
     /// Charges one event to the rate limits. Returns false if a limit is reached, and the writer then retries on the
     /// next tick.
     virtual bool mayPublish() = 0;
+    /// Charges the size of the event at `offset` in the body. It may be called repeatedly for one event. Returns false
+    /// if the writer must retry on the next tick, and an error if the event can never be accepted.
+    virtual Result<bool> mayStore(std::uint64_t /*offset*/, const BodyCutter::Cut& /*event*/) { return true; }
     /// Charges the start of a run to the rate limits. Returns false if a limit is reached, and the writer then retries
     /// on the next tick.
     virtual bool mayBegin() { return true; }
@@ -157,6 +160,9 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   [[nodiscard]] bool reserveSlots();
   void appendLot(Submissions pieces);
   [[nodiscard]] Result<Submissions> cutPieces();
+  /// Applies the rate limits and filters to an event. Afterward, `cut` may point into `changes`. Returns false if the
+  /// event must wait for a rate limit.
+  [[nodiscard]] Result<bool> admit(BodyCutter::Cut& cut, Filters::Changes& changes);
   /// Passes an event of the body through the filters. Returns false, and sets `filter_error_`, if it does not pass.
   [[nodiscard]] bool filter(const BodyCutter::Cut& cut, Filters::Changes& changes);
   void onPieceStored(const channel::Submission& outcome);
@@ -204,7 +210,9 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   Reservation reservation_ = Reservation::None;
   Conflict conflict_ = Conflict::None;
   std::optional<Error> filter_error_;  ///< why the event at `at_` did not pass the filters
-  const char* hint_ = nullptr;         ///< explains to the client why some of its bytes were not stored
+  /// The filters' result for the event at `at_`, while it waits for a rate limit. Filters see each event only once.
+  std::unique_ptr<Filters::Changes> held_changes_;
+  const char* hint_ = nullptr;  ///< explains to the client why some of its bytes were not stored
   int tries_ = 0;
   bool reopened_ = false;  ///< the Open in flight repeats an accepted Begin or Open with a higher writer number
   bool caught_up_ = false;

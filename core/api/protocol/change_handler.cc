@@ -290,6 +290,8 @@ ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& ta
     return edit.then(headroom.error());
   if ((edit.data || edit.makes) && !std::exchange(task->counted, true)) {
     const auto& publishes = parts_.publishes;
+    const auto charge = publishes.chargeFor(request, task->decision);
+    if (charge && !publishes.pays(request, *charge, UserCharge::costOf(**entry))) return {};
     const bool passes = edit.data ? publishes.takes(request, task->decision, change.channel)
                                   : publishes.underRate(request, task->decision, 1);
     if (!passes) return {};

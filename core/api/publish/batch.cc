@@ -57,7 +57,7 @@ const Decision* refusalOf(const Verdicts& verdicts) {
 
 }  // namespace
 
-Result<void> Batch::read(const Request& request) {
+Result<void> Batch::begin(const Request& request) {
   const auto type = request.head.header("Content-Type");
   const auto media = http::mediaType(type);
   const auto charset = http::charsetOf(type);
@@ -70,6 +70,7 @@ Result<void> Batch::read(const Request& request) {
   // One event may be written over several lines.
   if (media == http::MediaType::Json) {
     lines_.push_back(readLine(text_));
+    parsed_ = text_.size();
     return {};
   }
   const bool unsaid = media == http::MediaType::None || media == http::MediaType::Form;
@@ -78,13 +79,40 @@ Result<void> Batch::read(const Request& request) {
                  "content-type: expected application/x-ndjson, with one event and its channel per line; to publish a "
                  "single event, POST to /publish/{channel}"};
   }
-  for (auto rest = text_; !rest.empty();) {
-    const auto end = rest.find('\n');
-    const auto text = rest.substr(0, end);
-    rest.remove_prefix(end == std::string_view::npos ? rest.size() : end + 1);
-    if (text.find_first_not_of(" \t\r") != std::string_view::npos) lines_.push_back(readLine(text));
-  }
+  while (unparsed() > 0 && lines_.size() == malformed_) parseLine();
   return {};
+}
+
+void Batch::finish() {
+  while (unparsed() > 0) parseLine();
+}
+
+void Batch::parseLine() {
+  const auto first = text_.find_first_not_of(" \t\r\n", parsed_);
+  if (first == std::string_view::npos) {
+    parsed_ = text_.size();
+    return;
+  }
+  // Keep the line's indentation, because its idempotency key depends on its exact text.
+  const auto previous_end = text_.rfind('\n', first);
+  const auto start = previous_end == std::string_view::npos ? 0 : previous_end + 1;
+  parsed_ = std::min(text_.find('\n', first), text_.size());
+  if (!lines_.emplace_back(readLine(text_.substr(start, parsed_ - start)))) ++malformed_;
+}
+
+/// A malformed line costs about as much as a valid one, but can be much shorter. This limit keeps their number below
+/// that of the valid lines that fit into the same body.
+std::size_t Batch::maxMalformed() const {
+  constexpr std::size_t kAlwaysAllowed = 100;
+  constexpr std::size_t kBytesPerLine = 64;
+  return std::max(kAlwaysAllowed, text_.size() / kBytesPerLine);
+}
+
+std::string Batch::whyMalformed() const {
+  const auto first = std::ranges::find_if(lines_, [](const auto& line) { return !line; });
+  return "batch: more than " + std::to_string(maxMalformed()) +
+         " lines are malformed, so nothing was published; the first is line " +
+         std::to_string(first - lines_.begin() + 1) + ": " + first->error().text;
 }
 
 void Batch::keepText() {
@@ -116,13 +144,20 @@ std::vector<std::string_view> Batch::channels() const {
 
 const Decision& Batch::divide(const Verdicts& verdicts) {
   if (const auto* refusal = refusalOf(verdicts)) return *refusal;
+  const Decision undecided{
+      .verdict = Verdict::Unavailable,
+      .reason = "channel: not checked, because too many others were rejected; resend this line in a smaller batch"};
   const Decision* allowed = nullptr;
   for (auto& line : lines_) {
     if (!line) continue;
     const Decision* refused = nullptr;
     for (const auto name : channelsOf(line->event)) {
-      const auto& decision = verdicts.find(name)->second;
-      (decision.verdict == Verdict::Allow ? allowed : refused) = &decision;
+      const auto found = verdicts.find(name);
+      if (found == verdicts.end()) {
+        refused = &undecided;
+      } else {
+        (found->second.verdict == Verdict::Allow ? allowed : refused) = &found->second;
+      }
     }
     if (refused != nullptr) line = access::errorOf(*refused);
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,7 +13,8 @@
 namespace sse::api {
 
 /// The parsed and validated events of `POST /publish`, one per line. A line that cannot be published fails without
-/// affecting the others. A Batch cannot be moved, because its lines point into its text.
+/// affecting the others, unless there are too many malformed lines.
+/// A Batch cannot be moved, because its lines point into its text.
 class Batch {
  public:
   struct Line {
@@ -24,22 +26,36 @@ class Batch {
   Batch(const Batch&) = delete;
   Batch& operator=(const Batch&) = delete;
 
-  /// Parses the request body. The lines point into the body until `keepText` is called. Returns Code::Unsupported if
-  /// the body is neither JSON nor NDJSON. [any]
-  Result<void> read(const Request& request);
+  /// Parses the request body up to its first valid line. The lines point into the body until `keepText` is called.
+  /// Returns Code::Unsupported if the body is neither JSON nor NDJSON. [any]
+  Result<void> begin(const Request& request);
+  /// Parses the remaining lines. Both methods stop early if too many lines are malformed. [any]
+  void finish();
+  /// Returns the number of bytes that `finish` would parse. [any]
+  [[nodiscard]] std::size_t unparsed() const { return isMalformed() ? 0 : text_.size() - parsed_; }
+  /// Returns true if so many lines are malformed that the whole batch must be rejected. [any]
+  [[nodiscard]] bool isMalformed() const { return malformed_ > maxMalformed(); }
+  /// Returns the error message for such a batch. [any]
+  [[nodiscard]] std::string whyMalformed() const;
   /// Copies the text, for a batch that outlives its request. [any]
   void keepText();
   /// The channels that the lines name, each once, in the order of the lines. [any]
   [[nodiscard]] std::vector<std::string_view> channels() const;
   /// Replaces each line that has a forbidden channel with an error, and returns a decision that allows the other lines.
-  /// If no channel is allowed, returns the decision that rejects the batch. `verdicts` must cover every channel. [any]
+  /// If no channel is allowed, returns the decision that rejects the batch. A line also fails if one of its
+  /// channels is missing from `verdicts`. [any]
   const Decision& divide(const Verdicts& verdicts);
   [[nodiscard]] const std::vector<Result<Line>>& lines() const { return lines_; }
 
  private:
+  [[nodiscard]] std::size_t maxMalformed() const;
+  void parseLine();
+
   std::vector<Result<Line>> lines_;
   std::string_view text_;  ///< points into the request body or `own_`
   std::string own_;
+  std::size_t parsed_ = 0;     ///< bytes of `text_`
+  std::size_t malformed_ = 0;  ///< lines
 };
 
 }  // namespace sse::api

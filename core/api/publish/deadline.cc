@@ -28,9 +28,17 @@ Result<std::int64_t> parseDeadline(const http::Head& head, server::Exchange& con
                  jsonString(text.substr(0, kMaxShown)));
 }
 
-void rejectPastDeadline(server::Exchange& connection) {
-  auto problem = nlohmann::json::parse(http::problemJson(http::kDeadlinePassed, channel::deadlineError()->text));
-  problem["now"] = base::unixMilliseconds();
+void rejectPastDeadline(server::Exchange& connection, std::int64_t deadline_ms) {
+  // Read as milliseconds, smaller numbers are times before 1974. They are Unix times in seconds, or durations.
+  constexpr std::int64_t kEarliestPlausible = 100'000'000'000;
+  const auto now = base::unixMilliseconds();
+  auto detail = channel::deadlineError()->text;
+  if (deadline_ms < kEarliestPlausible) {
+    detail = "Publish-Deadline: expected a Unix time in milliseconds, got " + std::to_string(deadline_ms) +
+             ", which looks like seconds or a duration; add your timeout to the current time, " + std::to_string(now);
+  }
+  auto problem = nlohmann::json::parse(http::problemJson(http::kDeadlinePassed, detail));
+  problem["now"] = now;
   const http::Header retry_after{"Retry-After", "1"};
   connection.respond(503, http::kProblemType, jsonText(problem), {&retry_after, 1});
 }

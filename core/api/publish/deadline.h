@@ -25,6 +25,6 @@ inline constexpr std::string_view kDeadlineHeader = "Publish-Deadline";
 
 /// Responds with 503 to a request whose deadline has passed. The body includes the node's time as `now`, with which a
 /// client can correct for a wrong clock. [loop]
-void rejectPastDeadline(server::Exchange& connection);
+void rejectPastDeadline(server::Exchange& connection, std::int64_t deadline_ms);
 
 }  // namespace sse::api

@@ -188,6 +188,12 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
   }
   const auto address = access::clientAddress(request.head, request.connection.origin().address, node.trusted_proxies);
   config.max_bytes = server_->settings().body;
+  // The request itself counts as an event, because it stores marks even if its body is empty.
+  auto charge = parts_.publishes.chargeFor(request, publisher);
+  if (charge && !parts_.publishes.pays(request, *charge, 1)) return;
+  if (charge && config.kind == publish::BodyCutter::Kind::Text) {
+    config.max_bytes = std::min(config.max_bytes, charge->maxText());
+  }
   if (const auto& filters = parts_.appender.shared().filters; !filters.empty()) {
     // Filters check the start too, because even a run without events takes over its channel, and its end closes the
     // streams of all subscribers.
@@ -199,12 +205,12 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
     config.identity = publisher.identity;
   }
   auto rate_name = parts_.publishes.nameOf(request, publisher);
-  auto place = enterQuota(request, rate_name);
+  auto place = enterQuota(request, rate_name, charge.get());
   if (place == nullptr) return;
   config.about =
       aboutWriter(node.info->name, address, publisher.identity, runNameIn(request.head.query), config.pauses());
   auto upload = std::make_unique<Upload>(Upload::Parts{node, *server_, parts_.loop}, request.connection.hold(),
-                                         config.channel, std::move(rate_name), std::move(place));
+                                         config.channel, std::move(rate_name), std::move(place), std::move(charge));
   Upload& client = *upload;
   const auto writer = std::make_shared<publish::Writer>(parts_.appender, std::move(config), std::move(upload));
   client.attach(*writer, ignoredByWriter(request.head.query));
@@ -214,13 +220,14 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
   writer->begin();
 }
 
-std::unique_ptr<access::WriterQuota::Place> GrowHandler::enterQuota(const Request& request,
-                                                                    const std::string& name) const {
-  auto place = parts_.node.writer_quota.enter(name);
+std::unique_ptr<access::WriterQuota::Place> GrowHandler::enterQuota(const Request& request, const std::string& name,
+                                                                    const UserCharge* charge) const {
+  auto place = parts_.node.writer_quota.enter(name, charge != nullptr ? charge->burst() : SIZE_MAX);
   if (place != nullptr) return place;
   parts_.node.counters->limited_writers.add();
-  parts_.errors.retryLater(request, 429,
-                           "writers: limits.writers_per_identity is reached; finish another PUT request first");
+  const std::string limit =
+      charge != nullptr ? "limits.user_burst or limits.writers_per_identity" : "limits.writers_per_identity";
+  parts_.errors.retryLater(request, 429, "writers: " + limit + " is reached; finish another PUT request first");
   return nullptr;
 }
 
@@ -388,6 +395,8 @@ void GrowHandler::confirmEnd(const Request& request, const Identity& end) {
 }
 
 void GrowHandler::appendLastEvent(const Request& request, const Decision& publisher, const channel::EntryRef& end) {
+  const auto charge = parts_.publishes.chargeFor(request, publisher);
+  if (charge && !parts_.publishes.pays(request, *charge, UserCharge::costOf(request.body.size()))) return;
   const auto type = request.head.header("Content-Type");
   auto event = parsePublish(http::mediaType(type), request.body, Sender::Client, http::charsetOf(type));
   if (!event)
@@ -398,7 +407,8 @@ void GrowHandler::appendLastEvent(const Request& request, const Decision& publis
   const auto entry =
       makeEntry(*event, {EventKind::Channel, request.channel, {}, idempotency}, parts_.appender.shared().filters,
                 {.identity = publisher.identity, .type = FilterEvent::Type::RunEvent});
-  if (!entry) return parts_.publishes.rejectFiltered(request, entry.error());
+  if (!entry) return parts_.publishes.rejectFiltered(request, entry.error(), rejectionHintOf(*event));
+  if (charge && !parts_.publishes.pays(request, *charge, UserCharge::costOf(**entry))) return;
   if (idempotency.empty()) return appendAndRespond(request, {*entry, end});
   // Append the End only once the event is stored. The event may be rejected because of its idempotency key, and an
   // ended run would then look complete without its last event.

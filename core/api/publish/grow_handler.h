@@ -83,8 +83,10 @@ class GrowHandler {
   /// final event, waits in EarlyEnds for the run to begin. Any other request is rejected.
   void endEarly(const Request& request, const Decision& publisher, std::string run, publish::EndRequest end_request);
   /// Acquires a slot in the writer quota of `name`. If none is free, responds with 429 and returns null.
-  [[nodiscard]] std::unique_ptr<access::WriterQuota::Place> enterQuota(const Request& request,
-                                                                       const std::string& name) const;
+  /// An end user, who has a `charge`, gets no more slots than `limits.user_burst`, because idle writers store marks
+  /// too.
+  [[nodiscard]] std::unique_ptr<access::WriterQuota::Place> enterQuota(const Request& request, const std::string& name,
+                                                                       const UserCharge* charge = nullptr) const;
   void tick();
 
   const Parts parts_;

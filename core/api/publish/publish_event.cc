@@ -179,6 +179,23 @@ Result<PublishEvent> parseUtf8(http::MediaType type, std::string_view text, Send
 
 }  // namespace
 
+const char* rejectionHintOf(const PublishEvent& event) {
+  const std::string_view hint = event.hint != nullptr ? event.hint : "";
+  if (hint == kTakenAsText) {
+    return "the whole body was used as the event's data, because Content-Type is text/plain, which is the default of "
+           "fetch; to publish the event that it describes, send application/json";
+  }
+  if (hint == kTakenAsWhole) {
+    return "the whole form was used as the event's data, because it has no field named data; to publish one field, "
+           "name it data";
+  }
+  if (hint == kTakenAsForm) {
+    return "only the text after data= was used as the event's data, because the body was parsed as a form; to publish "
+           "the whole body, send text/plain";
+  }
+  return nullptr;
+}
+
 bool beginsObject(std::string_view text) {
   const auto first = text.find_first_not_of(" \t\r\n");
   return first != std::string_view::npos && text[first] == '{';

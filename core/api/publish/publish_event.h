@@ -48,6 +48,9 @@ enum class Sender : std::uint8_t { Client, OriginalNode, Batch };
 Result<PublishEvent> parsePublish(http::MediaType type, std::string_view body, Sender sender = Sender::Client,
                                   std::string_view charset = {});
 
+/// Returns the event's `hint`, worded for a response that rejects the event, or null if it has none. [any]
+const char* rejectionHintOf(const PublishEvent& event);
+
 /// Whether `text` begins like a JSON object, white space aside. [any]
 bool beginsObject(std::string_view text);
 

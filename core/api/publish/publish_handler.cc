@@ -6,9 +6,12 @@
 #include <utility>
 #include <vector>
 
+#include <nlohmann/json.hpp>
+
 #include "access/forwarded.h"
 #include "api/http_status.h"
 #include "api/ignored_parameters.h"
+#include "api/json_text.h"
 #include "api/publish/been_to.h"
 #include "api/publish/deadline.h"
 #include "base/clock.h"
@@ -22,6 +25,10 @@ namespace sse::api {
 namespace {
 
 using Verdict = Decision::Verdict;
+
+/// The credentials of a batch are checked before more than this many bytes after its first valid line are parsed.
+/// Smaller batches skip that check, because it can take an additional request to a webhook.
+constexpr std::size_t kMaxUnscreened = 64 << 10;
 
 EventKind kindOf(Verb verb) {
   if (verb == Verb::PublishClient) return EventKind::Client;
@@ -63,6 +70,13 @@ Result<bool> wantsSubscribers(const Request& request) {
   auto wanted = http::flag(request.head.query, "subscribers");
   if (!wanted || !*wanted || request.verb == Verb::Publish) return wanted;
   return invalid("subscribers: available only when publishing to a single channel");
+}
+
+/// Returns the cost of a batch before its events are filtered: one event for each line and channel, or its size.
+std::uint64_t initialCostOf(const Request& request, const Batch& batch) {
+  std::uint64_t events = 0;
+  for (const auto& line : batch.lines()) events += line ? 1 + line->event.more_channels.size() : 1;
+  return std::max(events, UserCharge::costOf(request.body.size()));
 }
 
 }  // namespace
@@ -142,10 +156,34 @@ bool PublishHandler::channelTakes(const Request& request, std::string_view chann
   return !refusal;
 }
 
-void PublishHandler::rejectFiltered(const Request& request, const Error& error) const {
+std::unique_ptr<UserCharge> PublishHandler::chargeUnlessExempt(const Request& request,
+                                                               const Decision& publisher) const {
+  auto& rate = parts_.rates.of_user;
+  if (rate.isExempt(publisher.identity)) return nullptr;
+  return std::make_unique<UserCharge>(UserCharge::Parts{rate, parts_.counters, parts_.loop},
+                                      nameOf(request, publisher));
+}
+
+bool PublishHandler::pays(const Request& request, UserCharge& charge, std::uint64_t cost) const {
+  const auto rejection = charge.raiseTo(cost);
+  if (!rejection) return true;
+  if (rejection->error.code == Code::TooLarge) {
+    parts_.errors.problem(request, http::kTooLarge, rejection->error.text);
+  } else {
+    parts_.errors.retryLater(request, 429, rejection->error.text, rejection->seconds);
+  }
+  return false;
+}
+
+void PublishHandler::rejectFiltered(const Request& request, const Error& error, const char* hint) const {
   parts_.counters.refused.add();
   if (error.code == Code::Unavailable) return parts_.errors.retryLater(request, 503, error.text);
-  parts_.errors.problem(request, problemCodeOf(error, http::kEventRejected), error.text);
+  const auto code = problemCodeOf(error, http::kEventRejected);
+  if (hint == nullptr) return parts_.errors.problem(request, code, error.text);
+  auto problem = nlohmann::json::parse(http::problemJson(code, error.text));
+  problem["hint"] = hint;
+  parts_.publisher.flush();
+  request.connection.respond(code.status, http::kProblemType, jsonText(problem));
 }
 
 void PublishHandler::publish(const Request& request) {
@@ -168,8 +206,12 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
     if (*wanted) subscribers = 0;
     wants_brief_wait = wantsBriefWait(request.head.query);
   }
+  // An original node forwards the events of all its publishers, so it is not an end user.
+  const auto sender = senderOf(request);
+  const auto charge = sender == Sender::Client ? chargeFor(request, publisher) : nullptr;
+  if (charge && !pays(request, *charge, UserCharge::costOf(request.body.size()))) return;
   const auto type = request.head.header("Content-Type");
-  auto event = parsePublish(http::mediaType(type), request.body, senderOf(request), http::charsetOf(type));
+  auto event = parsePublish(http::mediaType(type), request.body, sender, http::charsetOf(type));
   if (!event) {
     parts_.counters.refused.add();
     return parts_.errors.problem(request, problemCodeOf(event.error(), http::kInvalidBody), event.error().text);
@@ -182,7 +224,8 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
   const auto idempotency = idempotencyOf(request, publisher, request.channel, request.client, request.body);
   const Envelope envelope{kindOf(request.verb), request.channel, request.client, idempotency};
   auto entry = makeEntry(*event, envelope, filters(), {publisher.identity});
-  if (!entry) return rejectFiltered(request, entry.error());
+  if (!entry) return rejectFiltered(request, entry.error(), rejectionHintOf(*event));
+  if (charge && !pays(request, *charge, UserCharge::costOf(**entry))) return;
   parts_.publisher.add(std::move(entry).value(), request.connection,
                        {std::move(event->ignored), event->hint, subscribers}, *deadline, wants_brief_wait);
 }
@@ -194,6 +237,7 @@ void PublishHandler::removeValue(const Request& request) {
     if (!deadline) return parts_.errors.problem(asked, 400, deadline.error().text);
     const auto latest = parts_.appender.checkLatest(asked.channel);
     if (!latest) return parts_.errors.problem(asked, 400, latest.error().text);
+    if (const auto charge = chargeFor(asked, publisher); charge && !pays(asked, *charge, 1)) return;
     if (!nodeAccepts(asked) || !takes(asked, publisher, asked.channel)) return;
     const auto data = channel::removalData(asked.channel);
     const auto key = idempotencyOf(asked, publisher, asked.channel, {}, kRemovalEvent);
@@ -227,7 +271,10 @@ bool PublishHandler::hasReturned(const Request& request, const PublishEvent& eve
 
 void PublishHandler::publish(const Request& request, const Publication& event, const Decision& publisher,
                              Published answer) {
-  if (!nodeAccepts(request) || !underRate(request, publisher, 1)) return;
+  if (!nodeAccepts(request)) return;
+  const auto charge = chargeFor(request, publisher);
+  if (charge && !pays(request, *charge, event.channels.size() * UserCharge::costOf(event.data.size()))) return;
+  if (!underRate(request, publisher, 1)) return;
   const auto kind = publish::kindOf(event.channels.size(), event.restricted);
   if (!parts_.transport.carries(kind, event.channels.size() > 1)) {
     return answer(request.connection, Error{Code::Unsupported, kNotCarried});
@@ -240,6 +287,7 @@ void PublishHandler::publish(const Request& request, const Publication& event, c
     parts_.publisher.flush();
     return answer(request.connection, entry.error());
   }
+  if (charge && !pays(request, *charge, UserCharge::costOf(**entry))) return;
   const auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(1);
   reply->open = 1;
@@ -257,9 +305,34 @@ void PublishHandler::publish(const Request& request, const Publication& event, c
 void PublishHandler::publishBatch(const Request& request) {
   if (!mayBegin(request)) return;
   const auto batch = std::make_shared<Batch>();
-  if (const auto read = batch->read(request); !read) {
+  if (const auto read = batch->begin(request); !read) {
     return request.connection.problem(problemCodeOf(read.error(), http::kInvalidBody), read.error().text);
   }
+  if (batch->unparsed() <= kMaxUnscreened) {
+    batch->finish();
+    return authorizeBatch(request, batch);
+  }
+  const auto channels = batch->channels();
+  const bool waits = parts_.authorizer.decide(
+      request, {Action::Publish, channels},
+      [this, batch](const Request& asked, const Decision& decision) { screened(asked, batch, decision); });
+  if (waits) batch->keepText();
+}
+
+/// Deny does not reject the batch, because its other lines may be for channels that are allowed.
+void PublishHandler::screened(const Request& request, const std::shared_ptr<Batch>& batch, const Decision& decision) {
+  if (decision.verdict != Verdict::Allow && decision.verdict != Verdict::Deny) {
+    return parts_.authorizer.refuse(request, decision);
+  }
+  // Without an identity, the decision on the other channels may still reveal one that is exempt.
+  const auto charge = decision.identity.empty() ? nullptr : chargeFor(request, decision);
+  const auto cost = UserCharge::costOf(request.body.size());
+  if (charge && cost > charge->burst() && !pays(request, *charge, cost)) return;
+  batch->finish();
+  authorizeBatch(request, batch);
+}
+
+void PublishHandler::authorizeBatch(const Request& request, const std::shared_ptr<Batch>& batch) {
   auto channels = batch->channels();
   if (channels.empty()) channels.emplace_back("*");
   const bool waits = parts_.authorizer.decide(
@@ -270,6 +343,10 @@ void PublishHandler::publishBatch(const Request& request) {
 
 /// If the batch's channels are denied as a whole, each channel is authorized separately.
 void PublishHandler::decided(const Request& request, const std::shared_ptr<Batch>& batch, const Decision& decision) {
+  if (batch->isMalformed() && (decision.verdict == Verdict::Allow || decision.verdict == Verdict::Deny)) {
+    parts_.counters.limited_malformed.add();
+    return parts_.errors.problem(request, http::kInvalidBody, batch->whyMalformed());
+  }
   if (decision.verdict == Verdict::Allow) return appendBatch(request, *batch, decision);
   const auto channels = batch->channels();
   if (decision.verdict != Verdict::Deny || channels.size() < 2) return parts_.authorizer.refuse(request, decision);
@@ -290,37 +367,35 @@ Result<void> PublishHandler::mayCarry(const Result<Batch::Line>& line) const {
   return Error{Code::Unsupported, kNotCarried};
 }
 
-/// Returns the error for a line that is rejected, or nullopt if the line may be published.
-std::optional<BatchReply::Line> PublishHandler::refusalOf(const Result<Batch::Line>& line) const {
-  if (const auto may = mayCarry(line); !may) {
-    parts_.counters.refused.add();
-    return BatchReply::Line::failed(problemCodeOf(may.error(), http::kInvalidBody), may.error().text);
-  }
-  auto refusal = overRate(line->event.channel);
-  for (const auto& channel : line->event.more_channels) {
+std::optional<access::ChannelRates::Refusal> PublishHandler::overRate(const PublishEvent& event) const {
+  auto refusal = overRate(event.channel);
+  for (const auto& channel : event.more_channels) {
     if (!refusal) refusal = overRate(channel);
   }
-  if (!refusal) return std::nullopt;
-  return BatchReply::Line::failed(http::kLimitReached, refusal->text);
+  return refusal;
 }
 
 channel::EntryRef PublishHandler::entryOfLine(const Request& request, const Decision& publisher,
                                               const Result<Batch::Line>& line, std::size_t index,
-                                              BatchReply::Line& response) const {
-  if (auto refusal = refusalOf(line)) {
-    response = *std::move(refusal);
-    return {};
+                                              BatchReply& reply) const {
+  const auto reject = [&](const http::ProblemCode& code, std::string_view detail) {
+    if (reply.fail(index, code, detail)) parts_.errors.log(request, code.status, detail);
+    return channel::EntryRef();
+  };
+  if (const auto may = mayCarry(line); !may) {
+    parts_.counters.refused.add();
+    return reject(problemCodeOf(may.error(), http::kInvalidBody), may.error().text);
   }
   const auto& [event, text] = *line;
+  if (const auto refusal = overRate(event)) return reject(http::kLimitReached, refusal->text);
   const auto kind = publish::kindOf(1 + event.more_channels.size(), event.restricted);
   const auto key = idempotencyOf(request, publisher, event.channel, std::to_string(index), text);
   auto entry = makeEntry(event, {kind, event.channel, {}, key}, filters(), {publisher.identity});
   if (!entry) {
     parts_.counters.refused.add();
-    response = BatchReply::Line::failed(problemCodeOf(entry.error(), http::kEventRejected), entry.error().text);
-    return {};
+    return reject(problemCodeOf(entry.error(), http::kEventRejected), entry.error().text);
   }
-  response.ignored = event.ignored;
+  reply.lines[index].ignored = event.ignored;
   return std::move(entry).value();
 }
 
@@ -328,22 +403,24 @@ void PublishHandler::appendBatch(const Request& request, const Batch& batch, con
   const auto deadline = readDeadline(request.head, request.connection);
   if (!deadline) return parts_.errors.problem(request, 400, deadline.error().text);
   const auto& lines = batch.lines();
-  if (!nodeAccepts(request) || !underRate(request, publisher, lines.size())) return;
+  if (!nodeAccepts(request)) return;
+  const auto charge = chargeFor(request, publisher);
+  if (charge && !pays(request, *charge, initialCostOf(request, batch))) return;
+  if (!underRate(request, publisher, lines.size())) return;
   auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(lines.size());
   reply->deadline_ms = *deadline;
   reply->waits_briefly = wantsBriefWait(request.head.query);
   reply->ignored = ignoredByPublish(request.head.query);
   std::vector<channel::EntryRef> entries(lines.size());
+  std::uint64_t cost = 0;
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    auto& response = reply->lines[i];
-    entries[i] = entryOfLine(request, publisher, lines[i], i, response);
-    if (entries[i]) {
-      ++reply->open;
-    } else {
-      parts_.errors.log(request, response.status, response.detail);
-    }
+    entries[i] = entryOfLine(request, publisher, lines[i], i, *reply);
+    if (!entries[i]) continue;
+    ++reply->open;
+    if (charge) cost += UserCharge::costOf(*entries[i]);
   }
+  if (charge && !pays(request, *charge, cost)) return;
   if (reply->open == 0) {
     parts_.publisher.flush();
     return Publisher::answerBatch(request.connection, *reply);

@@ -16,6 +16,7 @@
 #include "api/publish/batch.h"
 #include "api/publish/publish_event.h"
 #include "api/publish/publisher.h"
+#include "api/publish/user_charge.h"
 #include "api/request.h"
 #include "sse/host.h"
 #include "sse/protocol.h"
@@ -74,8 +75,14 @@ class PublishHandler {
   /// Charges `events` to the publisher's rate limit only. If it is reached, rejects the request and returns
   /// false. [loop]
   [[nodiscard]] bool underRate(const Request& request, const Decision& publisher, std::uint64_t events) const;
-  /// Responds to a request whose event did not pass the filters. [loop]
-  void rejectFiltered(const Request& request, const Error& error) const;
+  /// Returns a new charge against `limits.user_rate`, or null if that limit does not apply to the publisher. [loop]
+  [[nodiscard]] std::unique_ptr<UserCharge> chargeFor(const Request& request, const Decision& publisher) const {
+    return parts_.rates.of_user.enabled() ? chargeUnlessExempt(request, publisher) : nullptr;
+  }
+  /// Raises `charge` to `cost`. If the limit does not allow that, rejects the request and returns false. [loop]
+  [[nodiscard]] bool pays(const Request& request, UserCharge& charge, std::uint64_t cost) const;
+  /// Responds to a request whose event did not pass the filters. `hint` may be null. [loop]
+  void rejectFiltered(const Request& request, const Error& error, const char* hint = nullptr) const;
 
  private:
   [[nodiscard]] const publish::Filters& filters() const { return parts_.appender.shared().filters; }
@@ -84,6 +91,7 @@ class PublishHandler {
   [[nodiscard]] bool nodeAccepts(const Request& request) const;
   [[nodiscard]] bool isPlain(const Request& request) const;
 
+  [[nodiscard]] std::unique_ptr<UserCharge> chargeUnlessExempt(const Request& request, const Decision& publisher) const;
   [[nodiscard]] bool channelTakes(const Request& request, std::string_view channel) const;
   /// Charges one event to the channel's rate limit. Returns the error if the limit is reached.
   [[nodiscard]] std::optional<access::ChannelRates::Refusal> overRate(std::string_view channel) const;
@@ -93,13 +101,17 @@ class PublishHandler {
   /// If an original node has forwarded an event that need not be appended again, responds and returns true.
   [[nodiscard]] bool hasReturned(const Request& request, const PublishEvent& event) const;
 
+  /// Continues a large batch, given the decision on the channels of its first valid line.
+  void screened(const Request& request, const std::shared_ptr<Batch>& batch, const Decision& decision);
+  void authorizeBatch(const Request& request, const std::shared_ptr<Batch>& batch);
   void decided(const Request& request, const std::shared_ptr<Batch>& batch, const Decision& decision);
   void appendBatch(const Request& request, const Batch& batch, const Decision& publisher);
   /// Creates the entry for the line at `index`, and fills in its part of the response. Returns null if it is rejected.
   [[nodiscard]] channel::EntryRef entryOfLine(const Request& request, const Decision& publisher,
                                               const Result<Batch::Line>& line, std::size_t index,
-                                              BatchReply::Line& response) const;
-  [[nodiscard]] std::optional<BatchReply::Line> refusalOf(const Result<Batch::Line>& line) const;
+                                              BatchReply& reply) const;
+  /// Charges the event to the rate limits of its channels. Returns the error if one is reached.
+  [[nodiscard]] std::optional<access::ChannelRates::Refusal> overRate(const PublishEvent& event) const;
   [[nodiscard]] Result<void> mayCarry(const Result<Batch::Line>& line) const;
 
   const Parts parts_;

@@ -9,6 +9,7 @@
 #include "api/http_status.h"
 #include "api/json_text.h"
 #include "api/publish/deadline.h"
+#include "base/json_text.h"
 #include "channel/position.h"
 #include "http/head.h"
 
@@ -61,13 +62,20 @@ void refuse(server::Exchange& connection, const channel::Submission& refused) {
   asked.method_text = deletes ? "DELETE" : "POST";
   asked.path = path;
   const server::Exchange::Answering earlier(connection, &asked);
-  if (refused.problem == channel::deadlineError()) return rejectPastDeadline(connection);
+  if (refused.problem == channel::deadlineError()) return rejectPastDeadline(connection, refused.expiry.deadline_ms);
   const auto code = codeOfRejected(refused);
   if (code.status == 503) return connection.retryLater(code.status, refusal.text);
   connection.problem(code, refusal.text);
 }
 
 }  // namespace
+
+bool BatchReply::fail(std::size_t line, const http::ProblemCode& code, std::string_view detail) {
+  const bool has_room = detail_bytes < kMaxDetails;
+  detail_bytes += detail.size();
+  lines[line] = {"", code.status, std::string(has_room ? detail : "omitted"), {}, code.name};
+  return has_room;
+}
 
 /// Only a change of a value expires in a pause. Any other event is still worth delivering, because it replaces nothing.
 inline void Publisher::enqueue(publish::Submissions& queue, channel::EntryRef&& entry, Clock::time_point received,
@@ -259,9 +267,9 @@ void Publisher::noteLine(const channel::Submission& outcome, const Waiter& waite
     batch.unconfirmed = refusal.text;
     return;
   }
-  line = BatchReply::Line::failed(codeOfRejected(outcome), refusal.text);
+  const bool is_explained = batch.fail(waiter.line, codeOfRejected(outcome), refusal.text);
   if (outcome.hasExpired()) batch.expired = outcome.problem;
-  if (batch.respond) return;
+  if (batch.respond || !is_explained) return;
   const auto* connection = server_->find(waiter.connection);
   const auto address = connection != nullptr ? connection->address() : std::string();
   parts_.refusals.add(parts_.logger, {line.status, line.detail, "POST", "/publish", address},
@@ -272,7 +280,7 @@ void Publisher::answerBatch(server::Exchange& connection, const BatchReply& batc
   if (!batch.unconfirmed.empty()) return connection.retryLater(503, batch.unconfirmed);
   if (batch.respond) return batch.respond(connection, batch);
   if (batch.expired && std::ranges::all_of(batch.lines, [](const auto& line) { return line.status != 0; })) {
-    if (batch.expired == channel::deadlineError()) return rejectPastDeadline(connection);
+    if (batch.expired == channel::deadlineError()) return rejectPastDeadline(connection, batch.deadline_ms);
     return connection.retryLater(503, batch.expired->text);
   }
   // As text: a tree of 50,000 objects would hold the loop for longer than their events did.
@@ -283,7 +291,9 @@ void Publisher::answerBatch(server::Exchange& connection, const BatchReply& batc
     if (&line != batch.lines.data()) text += ',';
     if (line.status != 0) {
       text.append(R"({"code":")").append(line.code);
-      text += R"(","detail":)" + jsonString(line.detail) + R"(,"status":)" + std::to_string(line.status) + '}';
+      text += R"(","detail":)";
+      base::appendJsonString(text, line.detail);
+      text.append(R"(,"status":)").append(std::to_string(line.status)).append("}");
     } else if (line.ignored.empty()) {
       text.append(R"({"id":")").append(line.id).append(R"("})");
     } else {
@@ -292,7 +302,8 @@ void Publisher::answerBatch(server::Exchange& connection, const BatchReply& batc
   }
   text += ']';
   if (!batch.ignored.empty()) text += R"(,"ignored":)" + jsonText(batch.ignored);
-  connection.respond(failed ? 207 : 200, "application/json", text + '}');
+  text += '}';
+  connection.respond(failed ? 207 : 200, "application/json", text);
 }
 
 }  // namespace sse::api

@@ -36,11 +36,14 @@ struct BatchReply {
     std::string detail;
     std::vector<std::string> ignored;  ///< accepted: names of members that meant nothing
     std::string_view code = {};        ///< see http::ProblemCode::name
-
-    [[nodiscard]] static Line failed(const http::ProblemCode& code, std::string detail) {
-      return {"", code.status, std::move(detail), {}, code.name};
-    }
   };
+  /// The total size of the error messages in one response. A message can be much longer than its line.
+  static constexpr std::size_t kMaxDetails = 128 << 10;
+
+  /// Records the error of a line. Returns false if its message is omitted because of kMaxDetails.
+  bool fail(std::size_t line, const http::ProblemCode& code, std::string_view detail);
+
+  std::size_t detail_bytes = 0;
   std::vector<Line> lines;
   std::vector<std::string> ignored;  ///< parameters of the query that meant nothing
   std::size_t open = 0;              ///< lines that are not decided yet

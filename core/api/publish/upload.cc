@@ -1,5 +1,6 @@
 #include "api/publish/upload.h"
 
+#include <utility>
 #include <vector>
 
 #include <nlohmann/json.hpp>
@@ -8,6 +9,7 @@
 #include "api/http_status.h"
 #include "api/json_text.h"
 #include "base/clock.h"
+#include "channel/frame.h"
 #include "channel/position.h"
 #include "http/media_type.h"
 #include "sse/header.h"
@@ -30,6 +32,14 @@ bool Upload::setReading(bool reading) {
 }
 
 bool Upload::mayPublish() { return takeFromRates(channel_); }
+
+Result<bool> Upload::mayStore(std::uint64_t offset, const publish::BodyCutter::Cut& event) {
+  if (!charge_) return true;
+  if (std::exchange(charged_offset_, offset) != offset) charge_->restart();
+  const auto rejection = charge_->raiseTo(UserCharge::costOf(channel::bodySize(event.event, event.data, std::nullopt)));
+  if (rejection && rejection->error.code == Code::TooLarge) return rejection->error;
+  return !rejection;
+}
 
 bool Upload::mayBegin() {
   if (parts_.server.find(connection_) != nullptr) return takeFromRates({});

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/node.h"
+#include "api/publish/user_charge.h"
 #include "publish/writer.h"
 #include "server/http_server.h"
 
@@ -26,13 +27,15 @@ class Upload final : public server::BodyReader, public publish::Writer::Client {
   };
   /// `connection` must come from server::Exchange::hold, which defers the response. `rate_name` identifies the
   /// publisher for `limits.publish_rate`. `place` is the writer's quota slot, which is released when the reply is sent.
+  /// `charge` is null unless `limits.user_rate` applies to the publisher.
   Upload(const Parts& parts, const server::ConnectionId& connection, std::string channel, std::string rate_name,
-         std::unique_ptr<access::WriterQuota::Place> place)
+         std::unique_ptr<access::WriterQuota::Place> place, std::unique_ptr<UserCharge> charge)
       : parts_(parts),
         connection_(connection),
         channel_(std::move(channel)),
         rate_name_(std::move(rate_name)),
-        place_(std::move(place)) {}
+        place_(std::move(place)),
+        charge_(std::move(charge)) {}
   /// Connects the upload to its writer. Call it before Writer::begin. `ignored` lists the query parameters that the
   /// response reports as ignored.
   void attach(publish::Writer& writer, std::vector<std::string> ignored) {
@@ -46,6 +49,7 @@ class Upload final : public server::BodyReader, public publish::Writer::Client {
 
   bool setReading(bool reading) override;
   bool mayPublish() override;
+  Result<bool> mayStore(std::uint64_t offset, const publish::BodyCutter::Cut& event) override;
   bool mayBegin() override;
   bool mayUseReserve() override { return parts_.node.state_reserve.admit(rate_name_, parts_.loop.now()); }
   bool mayHold(std::size_t bytes) override;
@@ -63,6 +67,8 @@ class Upload final : public server::BodyReader, public publish::Writer::Client {
   const std::string channel_;
   const std::string rate_name_;
   std::unique_ptr<access::WriterQuota::Place> place_;
+  const std::unique_ptr<UserCharge> charge_;
+  std::optional<std::uint64_t> charged_offset_;  ///< of the event that `charge_` is for
   publish::Writer* writer_ = nullptr;
   std::vector<std::string> ignored_;
   bool body_lost_ = false;

@@ -17,6 +17,12 @@ Result<channel::StreamPlace> placeIn(const Request& request) {
   if (http::mediaType(request.head.header("Content-Type")) != http::MediaType::Json) {
     return Error{Code::Unsupported, "content-type: expected application/json"};
   }
+  // The client is not authenticated yet, and a parsed document takes many times the memory of its text.
+  constexpr std::size_t kMaxRenewBody = 4096;
+  if (request.body.size() > kMaxRenewBody) {
+    return Error{Code::TooLarge, "body: expected at most " + std::to_string(kMaxRenewBody) + " bytes, got " +
+                                     std::to_string(request.body.size()) + R"(; send only {"stream": "…"})"};
+  }
   const auto body = nlohmann::json::parse(request.body, nullptr, false);
   const auto stream = body.is_object() ? body.find("stream") : body.end();
   if (!body.is_object() || stream == body.end() || !stream->is_string()) {
