@@ -1,13 +1,17 @@
 // The guides that build a whole application show exactly the files of their examples.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { filesOf } from '../harness/guide_files.mjs';
+import { blocksOf, filesOf } from '../harness/guide_files.mjs';
 import { matching, read } from './sources.mjs';
 
 /** Files that only `scripts/example` needs. */
 const scaffolding = ['.npmrc', 'install', 'package-lock.json', 'requirements.txt', 'start', 'tsconfig.json'];
 
-const examples = { 'docs/nextjs.md': 'docs/examples/chat-nextjs/', 'docs/django.md': 'docs/examples/orders-django/' };
+const examples = {
+  'docs/nextjs.md': 'docs/examples/chat-nextjs/',
+  'docs/django.md': 'docs/examples/orders-django/',
+  'docs/publish-from-browsers.md': 'docs/examples/chat-room/',
+};
 
 for (const [guide, example] of Object.entries(examples)) {
   test(`${guide} shows every file of ${example}`, () => {
@@ -20,3 +24,10 @@ for (const [guide, example] of Object.entries(examples)) {
     for (const [name, content] of shown) assert.equal(content, read(example + name), name);
   });
 }
+
+test('the chat room uses the nginx settings of docs/proxies.md', () => {
+  const [, site, prefix] = blocksOf(read('docs/proxies.md')).map(({ code }) => code);
+  const settings = site.match(/\b(zone|least_conn|keepalive|proxy_(?!pass)).*;/g);
+  const example = read('docs/examples/chat-room/nginx.conf').replace('$http_host', '$host');
+  for (const line of [...settings, ...prefix.split('\n')]) assert.ok(example.includes(line), line);
+});
