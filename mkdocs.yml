@@ -70,7 +70,7 @@ nav:
       - Django notifications and live table: django.md
       - User notifications: signed-in-user.md
       - Browser client: pages.md
-      - Publishing from browsers: publish-from-browsers.md
+      - Chat room: publish-from-browsers.md
       - htmx, Datastar and Turbo: server-rendered.md
       - LLM streaming: streams.md
       - PostgreSQL events: postgres.md
@@ -111,6 +111,7 @@ nav:
           - JavaScript server: api-server.md
           - JavaScript browser: api-browser.md
           - React hooks: api-react.md
+          - Resumable fetch: api-fetch.md
           - AI SDK transport: api-ai.md
       - clients.md
       - access.md

@@ -15,7 +15,7 @@ const withoutRequireOfModules = '--no-experimental-require-module';
 
 test('a loader that cannot require ES modules gets the same exports', async () => {
   const script = `(async () => {
-    for (const name of ['sse-cluster', 'sse-cluster/server', 'sse-cluster/ai']) {
+    for (const name of ['sse-cluster', 'sse-cluster/server', 'sse-cluster/ai', 'sse-cluster/fetch']) {
       assert.deepStrictEqual(Object.keys(require(name)).sort(), Object.keys(await import(name)));
     }
   })()`;

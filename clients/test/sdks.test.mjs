@@ -1,4 +1,4 @@
-// Runs the examples in docs/streams.md that use the server SDKs or the OpenAI and Anthropic SDKs.
+// Runs the examples in docs/streams.md and docs/runs.md that use the server SDKs or the OpenAI and Anthropic SDKs.
 import assert from 'node:assert/strict';
 import { HttpAgent } from '@ag-ui/client';
 import Anthropic from '@anthropic-ai/sdk';
@@ -7,7 +7,7 @@ import { Client } from '../js/src/server/index.mjs';
 import { Put, has, isIn, put, stop } from '../../tests/harness/runs.mjs';
 import { Program, root } from '../../tests/harness/process.mjs';
 import { scenario } from '../../tests/harness/stage.mjs';
-import { Desk, code } from '../../tests/harness/streams_page.mjs';
+import { Desk, code, codeOf } from '../../tests/harness/streams_page.mjs';
 import { secret, tokenOf } from '../../tests/harness/tenants.mjs';
 import { until, within } from '../../tests/harness/wait.mjs';
 import { here, python, serve, testNode, urlOf } from './library.mjs';
@@ -80,6 +80,17 @@ for (const [name, write] of Object.entries(writers)) {
   );
 }
 
+const javaScriptReaders = {
+  "from 'openai'": (node) => `import OpenAI from 'openai';
+
+const node = new OpenAI({ baseURL: '${urlOf(node)}', apiKey: token });
+const stream = await node.get('/subscribe/run-42', { query: { ending: 'sdk' }, stream: true });`,
+  "from '@anthropic": (node) => `import Anthropic from '@anthropic-ai/sdk';
+
+const node = new Anthropic({ baseURL: '${urlOf(node)}', authToken: token, apiKey: null });
+const stream = await node.get('/subscribe/run-42', { query: { ending: 'sdk' }, stream: true });`,
+};
+
 const sdks = [
   ['from openai', inPython, openai],
   ['from anthropic', inPython, anthropic],
@@ -104,7 +115,7 @@ for (const [words, start, { text, piece }] of sdks) {
         open: { publish: ['*'], admin: ['*'] },
         stream: { compression: 'gzip' },
       });
-      const reader = start(code(words, node), text);
+      const reader = start(javaScriptReaders[words]?.(node) ?? codeOf('docs/runs.md')(words, node), text);
       stage.defer(() => reader.signal('SIGKILL'));
       for (const [i, [expected, end]] of endings.entries()) {
         const body = `:${' '.repeat(i)}\n${blockOf(piece)}`;

@@ -17,6 +17,7 @@ const required = `
   const { startNode } = require('sse-cluster-server');
   const { Client, Refused } = require('sse-cluster/server');
   const { writeAnswer } = require('sse-cluster/ai');
+  const { resumableFetch } = require('sse-cluster/fetch');
   const { subscribe } = require('sse-cluster');`;
 const imported = required.replace(/const (.*) = require\((.*)\)/g, 'import $1 from $2');
 
@@ -31,7 +32,10 @@ const useAll = `
     const ended = await subscribe('run', { node: node.url }).finished;
     const source = () => new ReadableStream({ start: (stream) => stream.close() });
     const error = await writeAnswer(client, 'an invalid\\nchannel', { messages: [] }, source).catch((error) => error);
+    const route = () => client.respond('runs/', [{ text: 'hi' }]);
+    const text = await (await resumableFetch({ node: node.url, fetch: route })('/agent')).text();
     await node.stop();
+    if (text.trim() !== 'data: {"text":"hi"}') return text;
     return [bytes, ended, error instanceof Refused || error].join(' ');
   }`;
 const summary = '7 done true';
@@ -103,6 +107,7 @@ scenario(
 
 const typescript = {
   'app.ts': `
+    import { resumableFetch } from 'sse-cluster/fetch';
     import { subscribe } from 'sse-cluster';
     import { useValues } from 'sse-cluster/react';
     import { Client, ClusterError, Refused } from 'sse-cluster/server';
@@ -113,6 +118,9 @@ const typescript = {
       subscribe();
       // @ts-expect-error
       useValues();
+      const send: typeof fetch = resumableFetch({ node: '/events' });
+      // @ts-expect-error
+      resumableFetch({ node: '/events', fetch: send }).stop();
     }
     console.log(new Refused('no') instanceof ClusterError);`,
   'chat.ts': `

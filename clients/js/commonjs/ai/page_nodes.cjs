@@ -27,10 +27,11 @@ const kRetryMs = 3e4;
 const kTokenReuseMs = 6e4;
 class PageNodes extends import_nodes.Nodes {
   #tokens;
-  /** @param {Pick<TransportOptions, 'node' | 'token' | 'withCredentials'>} options */
+  /** @param {Pick<TransportOptions, 'token' | 'withCredentials'> & { node: string | URL | readonly string[] }} options */
   constructor({ node, token, withCredentials }) {
     const tokens = typeof token === "function" ? new TokenCache(token) : void 0;
-    super([new URL(node, globalThis.location?.href).href], {
+    const urls = [node].flat().map((url) => new URL(url, globalThis.location?.href).href);
+    super(urls, {
       token: async () => typeof token === "function" ? tokens?.get() : token,
       retryTimeoutMs: kRetryMs,
       fetch: (url, init) => fetch(url, { ...init, credentials: withCredentials ? "include" : "same-origin" })

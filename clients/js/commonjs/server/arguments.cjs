@@ -40,8 +40,10 @@ const kSignatures = {
   remove: [["channel"], ["key", kRetry], []],
   values: [["channels"], ["match", kRetry], []],
   write: [["channel", "source"], ["format", "new", "run", "ttl", "writerTimeout", "window", "explain", kRetry], []],
+  respond: [["prefix", "source"], ["waitUntil", "onError", "ttl", "writerTimeout", "window", "explain", kRetry], []],
   stop: [["channel"], ["run", kRetry], []],
-  subscribe: [["channels"], ["match", "lastEventId", "last", "signal", kRetry], []]
+  subscribe: [["channels"], ["match", "lastEventId", "last", "signal", kRetry], []],
+  resumableFetch: [[], ["node", "token", "withCredentials", "onrun", kRetry, "fetch"], []]
 };
 const kMaxWarnings = 100;
 const warned = /* @__PURE__ */ new Set();
@@ -60,7 +62,7 @@ function checkOptions(method, options, count) {
     /** @type {string[][]} */
     kSignatures[method]
   );
-  const warn = (mistake) => warnOnce(`${method}: ${mistake}; call ${method}(${positional.join(", ")}, { ${known.join(", ")} })`);
+  const warn = (mistake) => warnOnce(`${method}: ${mistake}; call ${method}(${[...positional, `{ ${known.join(", ")} }`].join(", ")})`);
   if (count > positional.length + 1) warn("the arguments after the options are ignored");
   if (options === void 0 || options === null) return {};
   if (typeOf(options) !== "an object") {

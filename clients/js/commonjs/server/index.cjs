@@ -29,6 +29,7 @@ var import_changes = require("./changes.cjs");
 var import_errors = require("./errors.cjs");
 var import_nodes = require("./nodes.cjs");
 var import_reader = require("./reader.cjs");
+var import_respond = require("./respond.cjs");
 var import_stop = require("./stop.cjs");
 var import_token = require("./token.cjs");
 var import_values = require("./values.cjs");
@@ -169,6 +170,25 @@ class Client {
    */
   async write(channel, source, options) {
     return new import_writer.Writer(this.#nodes, channel, callOptions("write", options, arguments.length)).write(source);
+  }
+  /**
+   * Hands over the event stream that a route would have returned, for a page that uses `resumableFetch`. The stream is
+   * written to a new channel in the background. If it fails, the run ends as `lost`.
+   * @param {string} prefix The beginning of the channel's name, such as `runs/ann/`. A random ID is appended.
+   * @param {RespondSource} source The event stream, or a function that returns it. A function is called only after a
+   *   node has opened the run.
+   * @param {RespondOptions} [options] Set `waitUntil` on a serverless platform.
+   * @returns {Promise<Response>} The response for your route to return. It has status 202, and names the channel.
+   * @throws `Unavailable` if no node opens the run within `retryTimeout`.
+   * @throws `Refused` or `Denied` if a node rejects the run.
+   * @example
+   * async function* agentEvents() {
+   *   yield 'data: {"text":"Hello"}\n\n';
+   * }
+   * const response = await events.respond('runs/ann/', agentEvents);
+   */
+  async respond(prefix, source, options) {
+    return (0, import_respond.respond)(this.#nodes, prefix, source, callOptions("respond", options, arguments.length));
   }
   /**
    * Stops the channel's run. Its `write` call throws `Stopped`, and subscribers see the outcome `stopped`.

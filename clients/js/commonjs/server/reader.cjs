@@ -54,14 +54,15 @@ function readEvents(nodes, channels, options) {
   }
   return events;
 }
-async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs, signal }) {
+async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs, withOrigin, signal }) {
   const query = queryOf(channels, match);
   const only = channels.length === 1 && !match ? channels[0] : void 0;
-  if (only === void 0) query.set("names", "true");
+  if (only === void 0 || withOrigin) query.set("names", "true");
+  if (withOrigin) query.set("identities", "true");
   if (last !== void 0) query.set("last", `${last}`);
   const parser = new import_parser.EventParser({ lastId: lastEventId });
   const retries = new import_retries.Retries(nodes, retryMs, signal);
-  while (!signal.aborted) {
+  for (let connection = 0; !signal.aborted; connection += 1) {
     const node = nodes.current;
     if (parser.lastId) query.set("last_event_id", parser.lastId);
     const exchange = new import_exchange.Exchange(nodes, `${node}/subscribe?${query}`, import_exchange.kLongSilenceMs, signal);
@@ -70,8 +71,8 @@ async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs
       retries.reset();
       retries.retryMs = Infinity;
       for (let text; (text = await exchange.read()) !== void 0; ) {
-        for (const event of parse(parser, text, only)) {
-          yield event;
+        for (const { identity, ...event } of parse(parser, text, withOrigin ? void 0 : only)) {
+          yield withOrigin ? { ...event, identity, connection } : event;
           if (signal.aborted || event.ended && only !== void 0) return;
         }
       }
@@ -103,13 +104,13 @@ function queryOf(channels, match) {
 }
 function parse(parser, text, only) {
   const events = [];
-  parser.feed(text, ({ id, type, data, reason, channels }) => {
+  parser.feed(text, ({ id, type, data, reason, channels, identity }) => {
     if (type === "token-expiring") return;
     const channel = type === "gap" ? JSON.parse(data).channel : only ?? channels?.[0];
     events.push({ id, event: type, data, channel, ended: (
       /** @type {Event['ended']} */
       reason
-    ) });
+    ), identity });
   });
   return events;
 }

@@ -67,9 +67,10 @@ class Writer {
   }
   /**
    * @param {Source} source
+   * @param {() => void} [onOpen] Called when a node has accepted the run.
    * @returns {Promise<Written>}
    */
-  async write(source) {
+  async write(source, onOpen) {
     const upload = new import_upload.Upload(this.#nodes, this.#backlog, this.#config);
     const canWait = typeof source === "function";
     if (!canWait) void this.#read(source);
@@ -79,6 +80,7 @@ class Writer {
       this.#stopReading();
       throw error;
     }
+    onOpen?.();
     if (canWait) void this.#read(source);
     try {
       await upload.deliver();

@@ -9,10 +9,11 @@ const kTokenReuseMs = 60_000;
 export class PageNodes extends Nodes {
   #tokens;
 
-  /** @param {Pick<TransportOptions, 'node' | 'token' | 'withCredentials'>} options */
+  /** @param {Pick<TransportOptions, 'token' | 'withCredentials'> & { node: string | URL | readonly string[] }} options */
   constructor({ node, token, withCredentials }) {
     const tokens = typeof token === 'function' ? new TokenCache(token) : undefined;
-    super([new URL(node, globalThis.location?.href).href], {
+    const urls = [node].flat().map((url) => new URL(url, globalThis.location?.href).href);
+    super(urls, {
       token: async () => (typeof token === 'function' ? tokens?.get() : token),
       retryTimeoutMs: kRetryMs,
       fetch: (url, init) => fetch(url, { ...init, credentials: withCredentials ? 'include' : 'same-origin' }),

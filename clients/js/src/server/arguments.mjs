@@ -14,8 +14,10 @@ const kSignatures = {
   remove: [['channel'], ['key', kRetry], []],
   values: [['channels'], ['match', kRetry], []],
   write: [['channel', 'source'], ['format', 'new', 'run', 'ttl', 'writerTimeout', 'window', 'explain', kRetry], []],
+  respond: [['prefix', 'source'], ['waitUntil', 'onError', 'ttl', 'writerTimeout', 'window', 'explain', kRetry], []],
   stop: [['channel'], ['run', kRetry], []],
   subscribe: [['channels'], ['match', 'lastEventId', 'last', 'signal', kRetry], []],
+  resumableFetch: [[], ['node', 'token', 'withCredentials', 'onrun', kRetry, 'fetch'], []],
 };
 
 /** @typedef {keyof typeof kSignatures} Method */
@@ -56,7 +58,7 @@ export function typeOf(value) {
 export function checkOptions(method, options, count) {
   const [positional, known, aliases] = /** @type {string[][]} */ (kSignatures[method]);
   const warn = (/** @type {string} */ mistake) =>
-    warnOnce(`${method}: ${mistake}; call ${method}(${positional.join(', ')}, { ${known.join(', ')} })`);
+    warnOnce(`${method}: ${mistake}; call ${method}(${[...positional, `{ ${known.join(', ')} }`].join(', ')})`);
   if (count > positional.length + 1) warn('the arguments after the options are ignored');
   if (options === undefined || options === null) return {};
   if (typeOf(options) !== 'an object') {

@@ -4,6 +4,7 @@ import { Changes } from './changes.mjs';
 import { BatchFailed } from './errors.mjs';
 import { Nodes } from './nodes.mjs';
 import { readEvents } from './reader.mjs';
+import { respond } from './respond.mjs';
 import { stopRun } from './stop.mjs';
 import { claimsOf, signToken, withIssueTime } from './token.mjs';
 import { readValues, removeValue } from './values.mjs';
@@ -158,6 +159,26 @@ export class Client {
    */
   async write(channel, source, options) {
     return new Writer(this.#nodes, channel, callOptions('write', options, arguments.length)).write(source);
+  }
+
+  /**
+   * Hands over the event stream that a route would have returned, for a page that uses `resumableFetch`. The stream is
+   * written to a new channel in the background. If it fails, the run ends as `lost`.
+   * @param {string} prefix The beginning of the channel's name, such as `runs/ann/`. A random ID is appended.
+   * @param {RespondSource} source The event stream, or a function that returns it. A function is called only after a
+   *   node has opened the run.
+   * @param {RespondOptions} [options] Set `waitUntil` on a serverless platform.
+   * @returns {Promise<Response>} The response for your route to return. It has status 202, and names the channel.
+   * @throws `Unavailable` if no node opens the run within `retryTimeout`.
+   * @throws `Refused` or `Denied` if a node rejects the run.
+   * @example
+   * async function* agentEvents() {
+   *   yield 'data: {"text":"Hello"}\n\n';
+   * }
+   * const response = await events.respond('runs/ann/', agentEvents);
+   */
+  async respond(prefix, source, options) {
+    return respond(this.#nodes, prefix, source, callOptions('respond', options, arguments.length));
   }
 
   /**
@@ -358,6 +379,33 @@ async function notify(onRetry, retry) {
  * @property {number} bytes The size of the run in bytes.
  * @property {number} events The number of events in the run.
  * @property {string} id The ID of the run's last event.
+ */
+
+/**
+ * Server-Sent Events as a `Response`, as chunks of text or bytes, or as the objects that a model's SDK yields.
+ * @typedef {Response | Pieces} EventStream
+ */
+
+/**
+ * The source of `Client.respond`. A function receives a signal that is aborted when the run is stopped or lost.
+ * @typedef {EventStream | PromiseLike<EventStream>
+ *   | ((signal: AbortSignal) => EventStream | PromiseLike<EventStream>)} RespondSource
+ */
+
+/**
+ * The options of `Client.respond`.
+ * @typedef {object} RespondOptions
+ * @property {(finished: Promise<unknown>) => void} [waitUntil] Receives a promise that resolves when the run has ended,
+ *   with any outcome. Pass the function that keeps your process running, such as `after` in Next.js.
+ * @property {(error: unknown, channel: string) => unknown} [onError] Called if the source or the upload fails after the
+ *   run was opened. A stop is not a failure. Default: logs with `console.error`.
+ * @property {number} [ttl] How many seconds nodes retain the run after it ends. Default: the channel's setting.
+ * @property {number} [writerTimeout] How many seconds a disconnected writer has to reconnect before the run ends as
+ *   `lost`. Default: 10.
+ * @property {number} [window] How many seconds each request keeps streaming chunks. Default: 0.5.
+ * @property {(error: any) => string} [explain] Converts an error of the source into a message for the page.
+ *   Default: the error's type.
+ * @property {number} [retryTimeout] How many seconds this call retries without progress. Default: the client's.
  */
 
 /**

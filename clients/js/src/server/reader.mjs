@@ -10,7 +10,13 @@ import { Retries } from './retries.mjs';
 /** These headers make a node treat the client as an `EventSource`, and send its position in terminated SSE blocks. */
 const kHeaders = { accept: 'text/event-stream', pragma: 'no-cache' };
 
-/** @typedef {Omit<SubscribeOptions, 'retryTimeout'> & { retryMs?: number }} ReadOptions */
+/** @typedef {Omit<SubscribeOptions, 'retryTimeout'> & { retryMs?: number, withOrigin?: boolean }} ReadOptions */
+
+/**
+ * With the option `withOrigin`, an event also has its identity and the number of the connection that delivered it, and
+ * a broadcast has no `channel`.
+ * @typedef {Event & { identity?: import('../vector.mjs').Vector, connection?: number }} ReadEvent
+ */
 
 /**
  * Yields the events of the channels, and reconnects when a stream breaks. The retry timeout applies only to the first
@@ -18,7 +24,7 @@ const kHeaders = { accept: 'text/event-stream', pragma: 'no-cache' };
  * @param {Nodes} nodes
  * @param {readonly string[]} channels
  * @param {ReadOptions} options
- * @returns {AsyncGenerator<Event, void, void>}
+ * @returns {AsyncGenerator<ReadEvent, void, void>}
  */
 export function readEvents(nodes, channels, options) {
   const closed = new AbortController();
@@ -45,16 +51,17 @@ export function readEvents(nodes, channels, options) {
  * @param {Nodes} nodes
  * @param {readonly string[]} channels
  * @param {ReadOptions & { signal: AbortSignal }} options
- * @returns {AsyncGenerator<Event, void, void>}
+ * @returns {AsyncGenerator<ReadEvent, void, void>}
  */
-async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs, signal }) {
+async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs, withOrigin, signal }) {
   const query = queryOf(channels, match);
   const only = channels.length === 1 && !match ? channels[0] : undefined;
-  if (only === undefined) query.set('names', 'true');
+  if (only === undefined || withOrigin) query.set('names', 'true');
+  if (withOrigin) query.set('identities', 'true');
   if (last !== undefined) query.set('last', `${last}`);
   const parser = new EventParser({ lastId: lastEventId });
   const retries = new Retries(nodes, retryMs, signal);
-  while (!signal.aborted) {
+  for (let connection = 0; !signal.aborted; connection += 1) {
     const node = nodes.current;
     if (parser.lastId) query.set('last_event_id', parser.lastId);
     const exchange = new Exchange(nodes, `${node}/subscribe?${query}`, kLongSilenceMs, signal);
@@ -63,8 +70,8 @@ async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs
       retries.reset();
       retries.retryMs = Infinity;
       for (let text; (text = await exchange.read()) !== undefined;) {
-        for (const event of parse(parser, text, only)) {
-          yield event;
+        for (const { identity, ...event } of parse(parser, text, withOrigin ? undefined : only)) {
+          yield withOrigin ? { ...event, identity, connection } : event;
           if (signal.aborted || (event.ended && only !== undefined)) return;
         }
       }
@@ -112,13 +119,13 @@ export function queryOf(channels, match) {
  * @param {string | undefined} only The stream's one channel.
  */
 function parse(parser, text, only) {
-  /** @type {Event[]} */
+  /** @type {ReadEvent[]} */
   const events = [];
-  parser.feed(text, ({ id, type, data, reason, channels }) => {
+  parser.feed(text, ({ id, type, data, reason, channels, identity }) => {
     // No renewal is needed. The node ends the stream when its token expires, and reconnecting gets a new token.
     if (type === 'token-expiring') return;
     const channel = type === 'gap' ? JSON.parse(data).channel : (only ?? channels?.[0]);
-    events.push({ id, event: type, data, channel, ended: /** @type {Event['ended']} */ (reason) });
+    events.push({ id, event: type, data, channel, ended: /** @type {Event['ended']} */ (reason), identity });
   });
   return events;
 }

@@ -54,9 +54,10 @@ export class Writer {
 
   /**
    * @param {Source} source
+   * @param {() => void} [onOpen] Called when a node has accepted the run.
    * @returns {Promise<Written>}
    */
-  async write(source) {
+  async write(source, onOpen) {
     const upload = new Upload(this.#nodes, this.#backlog, this.#config);
     // Only a function can wait until the run is open. Any other source may already be running, and an event emitter or
     // a child process drops its output unless it is read at once.
@@ -68,6 +69,7 @@ export class Writer {
       this.#stopReading();
       throw error;
     }
+    onOpen?.();
     if (canWait) void this.#read(source);
     try {
       await upload.deliver();

@@ -98,6 +98,23 @@ export class Client {
      */
     write(channel: string, source: Source, options?: WriteOptions, ...args: any[]): Promise<Written>;
     /**
+     * Hands over the event stream that a route would have returned, for a page that uses `resumableFetch`. The stream is
+     * written to a new channel in the background. If it fails, the run ends as `lost`.
+     * @param {string} prefix The beginning of the channel's name, such as `runs/ann/`. A random ID is appended.
+     * @param {RespondSource} source The event stream, or a function that returns it. A function is called only after a
+     *   node has opened the run.
+     * @param {RespondOptions} [options] Set `waitUntil` on a serverless platform.
+     * @returns {Promise<Response>} The response for your route to return. It has status 202, and names the channel.
+     * @throws `Unavailable` if no node opens the run within `retryTimeout`.
+     * @throws `Refused` or `Denied` if a node rejects the run.
+     * @example
+     * async function* agentEvents() {
+     *   yield 'data: {"text":"Hello"}\n\n';
+     * }
+     * const response = await events.respond('runs/ann/', agentEvents);
+     */
+    respond(prefix: string, source: RespondSource, options?: RespondOptions, ...args: any[]): Promise<Response>;
+    /**
      * Stops the channel's run. Its `write` call throws `Stopped`, and subscribers see the outcome `stopped`.
      * @param {string} channel The channel's name.
      * @param {StopOptions} [options] Set `run` to stop only one particular run.
@@ -396,6 +413,51 @@ export interface Written {
     id: string;
 }
 /**
+ * Server-Sent Events as a `Response`, as chunks of text or bytes, or as the objects that a model's SDK yields.
+ */
+export type EventStream = Response | Pieces;
+/**
+ * The source of `Client.respond`. A function receives a signal that is aborted when the run is stopped or lost.
+ */
+export type RespondSource = EventStream | PromiseLike<EventStream> | ((signal: AbortSignal) => EventStream | PromiseLike<EventStream>);
+/**
+ * The options of `Client.respond`.
+ */
+export interface RespondOptions {
+    /**
+     * Receives a promise that resolves when the run has ended,
+     * with any outcome. Pass the function that keeps your process running, such as `after` in Next.js.
+     */
+    waitUntil?: ((finished: Promise<unknown>) => void) | undefined;
+    /**
+     * Called if the source or the upload fails after the
+     * run was opened. A stop is not a failure. Default: logs with `console.error`.
+     */
+    onError?: ((error: unknown, channel: string) => unknown) | undefined;
+    /**
+     * How many seconds nodes retain the run after it ends. Default: the channel's setting.
+     */
+    ttl?: number | undefined;
+    /**
+     * How many seconds a disconnected writer has to reconnect before the run ends as
+     * `lost`. Default: 10.
+     */
+    writerTimeout?: number | undefined;
+    /**
+     * How many seconds each request keeps streaming chunks. Default: 0.5.
+     */
+    window?: number | undefined;
+    /**
+     * Converts an error of the source into a message for the page.
+     * Default: the error's type.
+     */
+    explain?: ((error: any) => string) | undefined;
+    /**
+     * How many seconds this call retries without progress. Default: the client's.
+     */
+    retryTimeout?: number | undefined;
+}
+/**
  * The options of `Client.stop`.
  */
 export interface StopOptions {
@@ -456,5 +518,5 @@ export interface Event {
     /**
      * The outcome of a run. Only the run's final event has it.
      */
-    ended?: "done" | "lost" | "stopped" | undefined;
+    ended?: "done" | "stopped" | "lost" | undefined;
 }

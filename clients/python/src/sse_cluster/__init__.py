@@ -5,6 +5,7 @@ from ._async_subscription import AsyncSubscription
 from ._client import Client
 from ._errors import BatchFailed, ClusterError, Denied, Lost, Refused, Stopped, Unavailable
 from ._parser import Event
+from ._respond import RunReply
 from ._subscription import Subscription
 from ._upload import Written
 
@@ -18,6 +19,7 @@ __all__ = [
     "Event",
     "Lost",
     "Refused",
+    "RunReply",
     "Stopped",
     "Subscription",
     "Unavailable",

@@ -1,4 +1,5 @@
 import asyncio
+import secrets
 from collections.abc import AsyncIterable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TypeVar
@@ -18,6 +19,7 @@ from ._errors import ClusterError
 from ._http import Pool
 from ._publishing import Operation
 from ._queries import Queries
+from ._respond import RunReply, start_run
 from ._slots import Slots
 from ._steps import Steps
 from ._upload import Written
@@ -212,6 +214,58 @@ class AsyncClient(BaseClient):
         retry_seconds, session = self._retry_seconds_for(retry_timeout), self._session()
         writer = Writer(self._nodes, session.queries, self._json, channel, options, retry_seconds)
         return await write_run(writer, source, session.pool)
+
+    @explain_misuse
+    async def respond(
+        self,
+        prefix: str,
+        source: AsyncIterable[object] | Sequence[object],
+        *,
+        ttl: Duration | None = None,
+        writer_timeout: Duration = 10,
+        window: Duration = 0.5,
+        explain: Explain = explain_by_type,
+        retry_timeout: Duration | None = None,
+    ) -> RunReply:
+        """Hands over the event stream that a route would have returned, for a page that uses `resumableFetch`.
+
+        A background task writes the stream to a new channel, so the event loop must outlive the request, as it does in
+        an ASGI server. If the source raises, the run ends as `lost`, and the loop's exception handler logs the error.
+
+        Args:
+            prefix: The beginning of the channel's name, such as `runs/ann/`. A random ID is appended.
+            source: Server-Sent Events as text or bytes, or the objects that a model's SDK yields. It is read only after
+                a node has opened the run.
+            ttl: How long nodes retain the run after it ends. By default, the nodes decide.
+            writer_timeout: How long nodes wait for a disconnected writer before the run ends as `lost`.
+            window: How long each request streams chunks, at most a third of `writer_timeout`.
+            explain: Converts an error of the source into a message for the page. By default it sees the error's type.
+            retry_timeout: Overrides the client's option for this call. It restarts whenever the run makes progress.
+
+        Returns:
+            The body, status and headers for your route to return.
+
+        Raises:
+            Unavailable: No node opened the run within `retry_timeout`.
+            Refused: A node rejected the run.
+
+        Examples:
+            ```python
+            async def agent_events():
+                yield {"text": "Hello"}
+
+
+            reply = await events.respond("runs/ann/", agent_events())
+            print(reply.body, reply.status, reply.headers)
+            ```
+        """
+        if not isinstance(prefix, str):
+            raise TypeError(f'prefix: expected a string such as "runs/ann/", got {type(prefix).__name__}')
+        channel = prefix + secrets.token_hex(10)
+        options = WriteOptions("events", False, None, ttl, writer_timeout, window, explain)
+        retry_seconds, session = self._retry_seconds_for(retry_timeout), self._session()
+        writer = Writer(self._nodes, session.queries, self._json, channel, options, retry_seconds)
+        return await start_run(channel, writer, source, session.pool)
 
     @explain_misuse
     async def stop(self, channel: str, *, run: str | None = None, retry_timeout: Duration | None = None) -> bool:

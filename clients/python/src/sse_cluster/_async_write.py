@@ -2,7 +2,7 @@
 
 import asyncio
 import inspect
-from collections.abc import AsyncIterable, AsyncIterator, Sequence
+from collections.abc import AsyncIterable, AsyncIterator, Callable, Sequence
 
 import httpcore
 
@@ -16,13 +16,15 @@ CANCELLED_SECONDS = 5  # how long a cancelled write tries to notify its subscrib
 Source = AsyncIterable[object] | Sequence[object]
 
 
-async def write_run(writer: Writer, source: Source, pool: Pool[httpcore.AsyncHTTPConnection]) -> Written:
+async def write_run(
+    writer: Writer, source: Source, pool: Pool[httpcore.AsyncHTTPConnection], on_open: Callable[[], None] = lambda: None
+) -> Written:
     if not isinstance(source, AsyncIterable | Sequence):
         advice = "call it, and pass its result" if callable(source) else "use Client for a blocking source"
         advice = "await it, and pass its result" if inspect.isawaitable(source) else advice
         raise TypeError(f"source: expected an async iterable or a list, got {type(source).__name__}; {advice}")
     sending = asyncio.create_task(AsyncDriver(pool).run(writer.send()))
-    reading = asyncio.create_task(_copy(source, writer, AsyncDriver(pool)))
+    reading = asyncio.create_task(_copy(source, writer, AsyncDriver(pool), on_open))
     try:
         await asyncio.wait([sending, reading], return_when=asyncio.FIRST_COMPLETED)
         if reading.done() and (failure := reading.exception()):
@@ -49,11 +51,12 @@ def _cancel_later(task: asyncio.Task[Written]) -> None:
     asyncio.gather(task, return_exceptions=True)  # so that its error is not logged as never retrieved
 
 
-async def _copy(source: Source, writer: Writer, driver: AsyncDriver) -> None:
+async def _copy(source: Source, writer: Writer, driver: AsyncDriver, on_open: Callable[[], None]) -> None:
     try:
         await driver.run(writer.wait_until_open())
         if writer.is_over:
             return
+        on_open()
         async for chunk in source if isinstance(source, AsyncIterable) else _iterate(source):
             writer.append(chunk)
             await asyncio.sleep(0)  # a source that never waits would keep other tasks from running
