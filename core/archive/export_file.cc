@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "archive/file_format.h"
+#include "archive/line_reader.h"
 #include "base/clock.h"
 
 namespace sse::archive {
@@ -60,26 +61,6 @@ Result<Stream> openSeekable(const std::string& path, const ExportFile::PipeProgr
   return copyToTemporaryFile(file, progress);
 }
 
-/// Calls `visit` with each line from the start of `stream`. Only the last line may lack its line feed.
-Result<void> forEachLine(std::FILE* stream, const std::function<Result<void>(std::string_view)>& visit) {
-  if (std::fseek(stream, 0, SEEK_SET) != 0) return systemError("cannot be read");
-  std::string buffer;
-  while (std::feof(stream) == 0) {
-    auto searched = buffer.size();
-    if (searched > kMaxLineBytes) return invalid("expected a file written by sse-cluster export, got an endless line");
-    buffer.resize(searched + kReadBytes);
-    buffer.resize(searched + std::fread(&buffer[searched], 1, kReadBytes, stream));
-    if (std::ferror(stream) != 0) return systemError("cannot be read");
-    std::size_t start = 0;
-    for (auto end = buffer.find('\n', searched); end != std::string::npos; end = buffer.find('\n', start)) {
-      if (auto visited = visit(std::string_view(buffer).substr(start, end + 1 - start)); !visited) return visited;
-      start = end + 1;
-    }
-    buffer.erase(0, start);
-  }
-  return buffer.empty() ? Result<void>() : visit(buffer);
-}
-
 }  // namespace
 
 ExportFile::ExportFile(std::string name, Stream stream)
@@ -101,9 +82,17 @@ Result<ExportFile> ExportFile::verify(const std::string& path, const Visitor& on
 Result<void> ExportFile::read(const Visitor& visit) {
   Decoder decoder;
   Result<void> visited;
-  auto outcome = forEachLine(stream_.get(), [&](std::string_view line) -> Result<void> {
+  bool is_in_body = false;
+  LineReader reader(stream_.get());
+  auto outcome = reader.forEachLine([&](std::string_view line) -> Result<void> {
     auto record = decoder.add(line);
-    if (!record) return record.error();
+    if (!record) {
+      // A conversion explains neither a wrong header, nor a truncated line, nor text after a valid trailer.
+      const bool may_be_garbled = is_in_body && line.ends_with('\n');
+      const auto advice = may_be_garbled ? reader.conversionAdvice() : "";
+      return invalid(record.error().text + (advice.empty() ? "" : "; " + advice));
+    }
+    is_in_body = decoder.trailer().empty();
     if (*record) visited = visit(**record);
     return visited;
   });
