@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <iterator>
 #include <string_view>
+#include <unistd.h>
 
 #include <boost/program_options.hpp>
 
@@ -233,6 +235,39 @@ std::vector<po::option> takeOther(const po::options_description& described, std:
   return {po::option(key, {value})};
 }
 
+/// Returns advice for a flag that other JWT tools have, or nullptr.
+const char* adviceForTokenFlag(std::string_view name) {
+  if (name == "sub") return "use --name for the user's identity (the sub claim), or --subscribe for channels";
+  if (name == "subject" || name == "user" || name == "identity") return "did you mean --name?";
+  if (name == "exp" || name == "ttl" || name == "expires-in") return "did you mean --expires?";
+  return name == "pub" ? "did you mean --publish?" : nullptr;
+}
+
+/// Returns the flag that `-name` probably stands for, or an empty string.
+std::string longFlagFor(const Command& command, const std::string& name) {
+  if (name == "h" || name == "help") return "help";
+  if (command.takes != Takes::Nothing && (name == "c" || name == "config")) return "config FILE";
+  if (command.file && (name == "p" || name == "port")) return "http.port";
+  if (command.takes == Takes::Options && name.find('.') != std::string::npos) return name;
+  auto flags = flagsOf(command.name);
+  std::erase_if(flags, [&name](const std::string& flag) { return !flag.starts_with(name); });
+  return flags.size() == 1 ? flags.front() : "";
+}
+
+/// Rejects a flag with a single dash, such as -p, unless it can be an argument, such as an event's data or a file name.
+Result<void> checkShortFlags(const Command& command, const std::vector<std::string>& positional) {
+  for (const auto& word : positional) {
+    if (word.size() < 2 || word[0] != '-' || std::isalpha(static_cast<unsigned char>(word[1])) == 0) continue;
+    if (positional.size() <= command.most && (!command.file || ::access(word.c_str(), F_OK) == 0)) continue;
+    const auto flag = word.substr(0, word.find('='));
+    const auto meant = longFlagFor(command, flag.substr(1));
+    const auto help = "see sse-cluster " + std::string(command.name) + " --help";
+    return wrong("expected a flag with two dashes, got " + inQuotes(flag) + "; " +
+                 (meant.empty() ? help : "did you mean --" + meant + "?"));
+  }
+  return {};
+}
+
 /// Puts what Program_options saw into `line`.
 Result<void> takeOption(const Command* command, const po::option& option, CommandLine& line) {
   const auto& key = option.string_key;
@@ -245,6 +280,9 @@ Result<void> takeOption(const Command* command, const po::option& option, Comman
     line.positional.push_back(value);
   } else if (option.unregistered) {
     if (command != nullptr && command->takes != Takes::Options) return unknownFlag(command->name, key);
+    if (const char* advice = line.command == "token" ? adviceForTokenFlag(key) : nullptr) {
+      return wrong("unknown flag --" + key + " for token; " + advice);
+    }
     line.flags.emplace_back(key, value);
   } else if (swallowed_flag) {
     return wrong("expected a value after --" + key + ", got the flag " + value);
@@ -349,6 +387,9 @@ Result<CommandLine> parseCommandLine(const std::vector<std::string>& arguments) 
 
   auto line = interpret(command, words);
   if (!line) return line;
+  if (command != nullptr && !line->help && !line->version) {
+    if (const auto checked = checkShortFlags(*command, line->positional); !checked) return checked.error();
+  }
   const bool may_run = line->command_flags.contains("stream") && line->positional.size() == 1;
   if (may_run && !rest.empty() && rest.front() != "-") line->program.swap(rest);
   line->positional.insert(line->positional.end(), rest.begin(), rest.end());

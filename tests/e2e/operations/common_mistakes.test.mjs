@@ -9,6 +9,21 @@ import { scenario } from '../../harness/stage.mjs';
 import { post, secret, tenantNode, tokenOf } from '../../harness/tenants.mjs';
 import { bearer, newToken } from '../../harness/tokens.mjs';
 
+scenario('a flag that other programs have is rejected with the name of ours', async () => {
+  for (const [line, expected] of [
+    ['dev -p 9000', /got "-p"; did you mean --http\.port\?/],
+    ['check -log.level=debug', /did you mean --log\.level\?/],
+    ['check -v', /two dashes.*see sse-cluster check --help/],
+    ['publish news -e greeting hello', /did you mean --event\?/],
+    ['token jwt --sub anna', /use --name .* or --subscribe/],
+    ['token jwt --exp 1h', /did you mean --expires\?/],
+  ]) {
+    const { code, stderr } = await run(line.split(' '));
+    assert.equal(code, 78, line);
+    assert.match(stderr, expected);
+  }
+});
+
 scenario('a refusal names the mistake in a token', async (stage) => {
   const node = await tenantNode(stage);
   const withBreak = await Signer.make('HS256', undefined, { secret: `${secret}\n` });
