@@ -78,6 +78,9 @@ void Bans::install(DenyFile::Version version) {
   host_.log().write(
       Level::Info, "jwt-deny-loaded", "the deny file was loaded",
       {{"rows", std::to_string(list_->rows())}, {"new_bans", std::to_string(added)}, {"sha256", version.sha256}});
+  if (list_->warning().empty()) return;
+  host_.log().write(Level::Warning, "jwt-deny-ineffective", list_->warning());
+  warnings_.tell(host_, {"jwt-deny-ineffective", list_->warning(), path_});
 }
 
 void Bans::warn(const std::string& problem) {

@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "auth/jwt/json_object.h"
+#include "shared/nullable_rights.h"
 #include "sse/unix_time.h"
 
 namespace sse::jwt {
@@ -122,7 +123,7 @@ Result<Grant> readClaims(const Json& claims, const Issuer& issuer) {
   grant.valid_for = issuer.valid_for;
   grant.current_for = issuer.current_for;
   if (const Json* rights = find(claims, issuer.rights_claim)) {
-    auto read = Rights::read(*rights);
+    auto read = readNullableRights(*rights);
     if (!read.ok()) return wrong(issuer.rights_claim + ": " + read.error().text);
     grant.rights = std::move(*read);
     grant.has_rights = true;

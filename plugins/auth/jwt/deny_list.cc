@@ -3,20 +3,24 @@
 #include <algorithm>
 #include <tuple>
 
+#include "auth/jwt/deny_mistakes.h"
 #include "auth/jwt/deny_rows.h"
 
 namespace sse::jwt {
 
 Result<DenyList> DenyList::parse(std::string_view text, const std::stop_token& stop) {
   DenyList list;
+  DenyMistakes mistakes;
   const auto read = readDenyRows(text, [&](const DenyRow& row) {
     list.entries_.push_back({credentialOf(row.identity), static_cast<std::uint32_t>(list.identities_.size()),
                              static_cast<std::uint32_t>(row.identity.size()), row.issued_before, row.until});
     list.identities_ += row.identity;
+    mistakes.check(row);
     return !stop.stop_requested();
   });
   if (!read) return read.error();
   list.rows_ = list.entries_.size();
+  list.warning_ = mistakes.warning();
   list.sortAndRemoveRedundant();
   return list;
 }

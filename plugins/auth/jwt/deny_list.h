@@ -11,7 +11,7 @@
 
 namespace sse::jwt {
 
-/// The parsed contents of `jwt.deny_file`, sorted for binary search. It consists of two allocations, so that replacing
+/// The parsed contents of `jwt.deny_file`, sorted for binary search. It consists of few allocations, so that replacing
 /// a list of any size is fast. Immutable. [any]
 class DenyList {
  public:
@@ -25,6 +25,8 @@ class DenyList {
   [[nodiscard]] std::vector<std::uint64_t> addedSince(const DenyList& before, Time now) const;
   /// The number of rows in the file, including redundant and expired ones.
   [[nodiscard]] std::size_t rows() const { return rows_; }
+  /// Describes the rows that probably ban nobody. Empty if there are none.
+  [[nodiscard]] const std::string& warning() const { return warning_; }
 
  private:
   struct Entry {
@@ -44,6 +46,7 @@ class DenyList {
   std::vector<Entry> entries_;
   std::string identities_;  ///< the identities of all rows, concatenated
   std::size_t rows_ = 0;
+  std::string warning_;
 };
 
 }  // namespace sse::jwt

@@ -76,6 +76,8 @@ Result<void> Jwt::configure(Host& host, std::string_view settings_json) {
   if (host.node().http_port == 0 && !read->config.deny_file.empty()) {
     const auto version = DenyFile(read->config.deny_file, std::make_shared<const DenyList>()).read();
     if (!version.ok()) return version.error();
+    const auto& warning = version->list->warning();
+    if (!warning.empty()) host.log().write(Level::Warning, "jwt-deny-ineffective", warning);
   }
   host_ = &host;
   read_ = std::move(*read);

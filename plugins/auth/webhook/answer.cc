@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "shared/nullable_rights.h"
 #include "sse/max_age.h"
 #include "sse/unix_time.h"
 
@@ -44,7 +45,7 @@ Result<void> readRights(const Json& body, Answer& answer) {
   if ((allow != body.end()) == patterns)
     return wrong("expected either allow or the lists publish, subscribe and admin, but not both");
   if (patterns) {
-    auto rights = Rights::read(body);
+    auto rights = readNullableRights(body);
     if (!rights.ok()) return wrong(rights.error().text);
     answer.rights = std::move(*rights);
     answer.kind = Kind::Rights;

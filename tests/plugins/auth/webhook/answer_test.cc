@@ -32,6 +32,13 @@ webhook::Key key(unsigned char first, unsigned char last = 0) {
 
 }  // namespace
 
+TEST_CASE("a list of permissions that is null grants nothing") {
+  const auto answer = read(R"({"publish": ["news"], "subscribe": null})");
+  REQUIRE(answer.ok());
+  CHECK(decide(*answer).verdict == Verdict::Allow);
+  CHECK(decide(*answer, Action::Subscribe).verdict != Verdict::Allow);
+}
+
 TEST_CASE("an answer allows just what was asked") {
   const auto answer = read(R"({"allow": true, "identity": "7", "expires": 1000001, "ttl": 1.5, "other": []})");
   REQUIRE(answer.ok());
