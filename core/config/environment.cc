@@ -29,7 +29,8 @@ std::string asKey(std::string_view name) {
 }  // namespace
 
 bool needsPrefix(const Row& row) {
-  return row.key == "filter" || row.key.starts_with("kafka.") || row.key.starts_with("schema.");
+  return row.key == "filter" || row.key.starts_with("kafka.") || row.key.starts_with("schema.") ||
+         row.key.starts_with("redis.url");
 }
 
 std::vector<std::string> variablesOf(const Row& row) {

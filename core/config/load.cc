@@ -8,6 +8,7 @@
 #include "config/hint.h"
 #include "config/value.h"
 #include "sse/file.h"
+#include "sse/header.h"
 
 namespace sse::config {
 namespace {
@@ -50,6 +51,7 @@ class Loader {
     if (input_.file) readConfigFile(*input_.file);
     readDefaults();
     readSecretFiles();
+    warnAboutIgnoredVariables();
     return std::move(loaded_);
   }
 
@@ -91,8 +93,7 @@ class Loader {
       if (text.empty() || (!first.empty() && text == first_text)) continue;
       const auto where = "environment " + variable;
       if (prefix.empty() && needsPrefix(row)) {
-        loaded_.warnings.push_back(where + ": ignored, because other software uses that name; to set " + row.key +
-                                   ", use " + variablesOf(row).front());
+        ignored_.emplace_back(where, &row);
         continue;
       }
       auto value = valueFromText(row, text);
@@ -116,8 +117,23 @@ class Loader {
     return !first.empty();
   }
 
+  void warnAboutIgnoredVariables() {
+    const auto& values = loaded_.values;
+    const bool uses_redis =
+        registry_.find("transport") != nullptr && sameWithoutCase(values.string("transport"), "redis");
+    for (const auto& [where, row] : ignored_) {
+      // Many applications set REDIS_URL. It can be meant for the node only if that uses Redis and has no other URL.
+      if (row->key.starts_with("redis.url") && (!uses_redis || values.has("redis.url"))) continue;
+      loaded_.warnings.push_back(where + ": ignored, because other software uses that name; to set " + row->key +
+                                 ", use " + variablesOf(*row).front());
+    }
+  }
+
   void readConfigFile(const std::string& name) {
     const auto text = input_.file_text ? Result<std::string>(*input_.file_text) : readFile(name, kMostMib);
+    if (!text && name.find("://") != std::string::npos) {
+      return complain(inQuotes(name), "expected the path of a configuration file, got a URL");
+    }
     if (!text) return complain(name, text.error().text);
     const auto content = parseFile(
         *text, [this](const std::string& path) { return registry_.find(path) != nullptr && !registry_.isGroup(path); });
@@ -173,6 +189,9 @@ class Loader {
     }
     const auto name = loaded_.values.string(twin_key);
     auto text = readFile(name, kMostMib);
+    if (!text && name.find("://") != std::string::npos) {
+      return complain(where, "expected the path of a file, got a URL; set " + row.key + " instead");
+    }
     if (!text) return complain(where, name + " " + text.error().text);
     if (text->ends_with('\n')) text->pop_back();
     if (text->ends_with('\r')) text->pop_back();
@@ -214,6 +233,8 @@ class Loader {
   Loaded loaded_;
   std::vector<bool> decided_;                 ///< by row
   std::map<std::size_t, std::size_t> lines_;  ///< row -> line of the file that sets it
+  /// The variables that lack a required prefix, with the options that they would set.
+  std::vector<std::pair<std::string, const Row*>> ignored_;
 };
 
 }  // namespace

@@ -20,7 +20,12 @@ constexpr std::size_t kShown = 80;
 constexpr auto kNoMin = std::numeric_limits<std::int64_t>::min();
 constexpr auto kNoMax = std::numeric_limits<std::int64_t>::max();
 
+/// Shortens a value for a message, and hides the credentials of a URL that was passed to the wrong option.
 std::string cut(std::string text) {
+  const auto scheme_end = text.find("://");
+  if (const auto at = text.rfind('@'); at != std::string::npos && scheme_end < at) {
+    text = text.substr(0, scheme_end) + "://***" + text.substr(at);
+  }
   if (text.size() > kShown) text = text.substr(0, kShown) + "...";
   return text;
 }

@@ -192,7 +192,10 @@ PluginCatalogue::PluginCatalogue(std::vector<std::string> folders, std::span<con
 OpenedPlugin PluginCatalogue::open(Kind kind, std::string_view name) const {
   OpenedPlugin opened;
   if (!isName(name)) {
-    opened.problems.push_back(ownerOf(kind, name) +
+    // Of a URL, show only the scheme, because the rest may contain a password.
+    const auto scheme_end = name.find("://");
+    const auto shown = scheme_end == std::string_view::npos ? name : name.substr(0, scheme_end + 3);
+    opened.problems.push_back(ownerOf(kind, shown) +
                               ": expected a plugin name of lower case letters, digits and dashes; correct the option");
     return opened;
   }

@@ -22,7 +22,7 @@
 {{- if and (has "postgres" (include "sse.list" $config.input | fromJson).list) (not (or $config.postgres (include "sse.byVariable" $address))) -}}
 {{- $wrong = append $wrong "config.input: postgres requires a database URL; put it in secret.files and set config.postgres.url_file" -}}
 {{- end -}}
-{{- range list "nats.password" "nats.token" "nats.credentials" "redis.password" "postgres.url" "kafka.password" "kafka.secret_properties" -}}
+{{- range list "nats.password" "nats.token" "nats.credentials" "redis.password" "redis.url" "postgres.url" "kafka.password" "kafka.secret_properties" -}}
 {{- $parts := splitList "." . -}}
 {{- if dig (first $parts) (last $parts) "" $config -}}
 {{- $wrong = append $wrong (printf "config.%s: would be stored as plain text in a ConfigMap; put it in secret.files and set config.%s_file" . .) -}}

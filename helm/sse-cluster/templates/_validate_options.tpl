@@ -63,7 +63,12 @@
 {{- $key := index . 0 -}}
 {{- $form := index . 1 -}}
 {{- $name := index . 2 -}}
-{{- range (include "sse.given" (dict "root" $ "key" $key) | fromJson).list -}}
+{{- $given := (include "sse.given" (dict "root" $ "key" $key) | fromJson).list -}}
+{{- if and (has $key (list "redis.servers" "redis.sentinels")) (regexMatch "://|[@=]" (join "," $given)) -}}
+{{- $wrong = append $wrong (printf "config.%s: expected host:port, got a URL or credentials; put the URL in secret.files and set config.redis.url_file" $key) -}}
+{{- $given = list -}}
+{{- end -}}
+{{- range $given -}}
 {{- range ternary (list .) (splitList "," .) (has $key (list "gossip.label" "jwt.jwks" "webhook.url")) -}}
 {{- if not (regexMatch $form (trim .)) -}}
 {{- $wrong = append $wrong (printf "config.%s: expected %s, got %q" $key $name .) -}}

@@ -46,9 +46,18 @@
 {{- $transport := include "sse.transport" . -}}
 {{- if and (has $transport (list "nats" "redis")) (not (include "sse.hasEngine" .)) -}}
 {{- $sentinels := and (eq $transport "redis") (dig "redis" "sentinels" "" .Values.config) -}}
-{{- $options = append $options (printf "%s.%s" $transport (ternary "sentinels" "servers" (not (empty $sentinels)))) -}}
+{{- $name := ternary "sentinels" "servers" (not (empty $sentinels)) -}}
+{{- $options = append $options (printf "%s.%s" $transport (ternary $name "url" (empty (include "sse.hasRedisUrl" .)))) -}}
 {{- end -}}
 {{- dict "list" $options | toJson -}}
+{{- end -}}
+
+{{/* Not empty if the nodes connect to the server in redis.url. They ignore REDIS_URL without the prefix. */}}
+{{- define "sse.hasRedisUrl" -}}
+{{- if eq (include "sse.transport" .) "redis" -}}
+{{- if or (dig "redis" "url" "" .Values.config) (dig "redis" "url_file" "" .Values.config) }}yes{{ end -}}
+{{- range .Values.extraEnv }}{{ if has .name (list "SSE_CLUSTER_REDIS_URL" "SSE_CLUSTER_REDIS_URL_FILE") }}yes{{ end }}{{ end -}}
+{{- end -}}
 {{- end -}}
 
 {{/* Servers that nobody names, or that two do. */}}
@@ -56,7 +65,11 @@
 {{- $wrong := list -}}
 {{- $transport := include "sse.transport" . -}}
 {{- $options := dig $transport dict .Values.config -}}
-{{- $named := or $options.servers $options.sentinels -}}
+{{- $url := include "sse.hasRedisUrl" . -}}
+{{- if and $url (or $options.servers $options.sentinels) -}}
+{{- $wrong = append $wrong "config.redis: a URL cannot be combined with servers or sentinels; remove one of them" -}}
+{{- end -}}
+{{- $named := or $options.servers $options.sentinels $url -}}
 {{- $variables := dict "root" . "names" (list (printf "%s_SERVERS" (upper $transport)) "REDIS_SENTINELS") -}}
 {{- if .Values.engine.enabled -}}
 {{- if $named -}}
@@ -68,7 +81,8 @@
 {{- $wrong = append $wrong (printf "config.redis.max_bytes: the chart's Redis has memory for %dMiB of events, got %v; lower it, raise engine.maxMemory, or run your own server" (div $room 1048576) $log) -}}
 {{- end -}}
 {{- else if not (or $named (include "sse.byVariable" $variables)) -}}
-{{- $wrong = append $wrong (printf "config.%s.servers: is empty; list your servers, such as [%s.example.org:%s], or set engine.enabled: true to have the chart run one for evaluation" $transport $transport (include "sse.enginePort" .)) -}}
+{{- $hint := ternary "; for a URL, set config.redis.url_file or the variable SSE_CLUSTER_REDIS_URL" "" (eq $transport "redis") -}}
+{{- $wrong = append $wrong (printf "config.%s.servers: is empty; list your servers, such as [%s.example.org:%s], or set engine.enabled: true to have the chart run one for evaluation%s" $transport $transport (include "sse.enginePort" .) $hint) -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}
 {{- end -}}

@@ -87,7 +87,8 @@
 {{- $after := (include "sse.list" (dig .transport "servers" "" .after) | fromJson).list -}}
 {{- $common := or (empty $before) (empty $after) -}}
 {{- range $after }}{{ if has . $before }}{{ $common = true }}{{ end }}{{ end -}}
-{{- if not $common -}}
+{{- /* sse.wrongForms rejects a list that contains credentials, without printing it. */ -}}
+{{- if not (or $common (regexMatch "[@=]" (join "," $after))) -}}
 {{- $wrong = append $wrong (printf "config.%s.servers: the new list (%s) has no server in common with the current one (%s), so pods might not share events; if they belong to the same cluster, keep one of the current servers in the list" .transport (join ", " $after) (join ", " $before)) -}}
 {{- end -}}
 {{- dict "list" $wrong | toJson -}}

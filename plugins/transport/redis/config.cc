@@ -1,9 +1,11 @@
 #include "transport/redis/config.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sse/config.h"
 #include "sse/url.h"
+#include "transport/redis/server_url.h"
 
 namespace sse::redis {
 
@@ -15,7 +17,7 @@ std::string Endpoint::text() const {
 Result<Endpoint> Endpoint::of(std::string_view text, std::uint16_t usual_port) {
   if (text.find('/') != std::string_view::npos) {
     return invalid(
-        "expected host:port, got a URL or a database number; only database 0 is supported, so use "
+        "expected host:port, got a database number; only database 0 is supported, so use "
         "redis.prefix to share a server");
   }
   Url url;
@@ -28,10 +30,17 @@ Result<Endpoint> Endpoint::of(std::string_view text, std::uint16_t usual_port) {
 
 namespace {
 
-constexpr std::uint16_t kServerPort = 6379;
 constexpr std::uint16_t kSentinelPort = 26379;
 
 Result<std::vector<Endpoint>> endpointsOf(const Settings& settings, const char* key, std::uint16_t usual_port) {
+  // Check the whole list before quoting any item, because a password with a comma is split into several items.
+  const auto may_have_password = [](const std::string& text) {
+    return text.find("://") != std::string::npos || text.find_first_of("@=") != std::string::npos;
+  };
+  if (std::ranges::any_of(settings.list(key), may_have_password)) {
+    return invalid(std::string(key) +
+                   ": expected host:port, got a URL or credentials; use redis.url or redis.password for those");
+  }
   std::vector<Endpoint> endpoints;
   for (const auto& text : settings.list(key)) {
     auto endpoint = Endpoint::of(text, usual_port);
@@ -71,6 +80,13 @@ Result<RedisConfig> RedisConfig::of(const Settings& settings, Host& host) {
   auto created = Credentials::create(settings, host);
   if (!created) return created.error();
   config.credentials = std::move(*created);
+  if (const auto& url = config.credentials->url()) {
+    const std::vector<Endpoint> default_servers{{"127.0.0.1", kServerPort}};
+    if (config.servers != default_servers || !config.sentinels.empty()) {
+      return invalid("redis.url: cannot be combined with redis.servers or redis.sentinels; remove one of them");
+    }
+    config.servers = {Endpoint{url->host, url->port}};
+  }
   return config;
 }
 

@@ -111,8 +111,8 @@ void Sentinels::question(const Endpoint& sentinel, const std::string& address, b
     connection->open();
   }
   if (log_in) {
-    const auto& user = config_.credentials->user();
-    connection->send({"AUTH", user.empty() ? "default" : user, config_.credentials->password()},
+    const auto login = config_.credentials->login();
+    connection->send({"AUTH", login.user.empty() ? "default" : login.user, login.password},
                      [](const Result<Reply>&) {});
   }
   const auto answered = [this, sentinel, address, who, log_in, round = watchOf(round_)](const auto& reply) {

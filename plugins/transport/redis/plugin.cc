@@ -4,6 +4,14 @@
 namespace {
 
 constexpr sse::Option kOptions[] = {
+    {.key = "redis.url",
+     .type = sse::OptionType::String,
+     .default_text = nullptr,
+     .help =
+         "Redis server and credentials, as redis://user:password@host:port, or rediss:// for TLS; an alternative to "
+         "redis.servers; a reload applies only a new user or password",
+     .secret = true,
+     .reload = true},
     {.key = "redis.servers",
      .type = sse::OptionType::List,
      .default_text = "127.0.0.1:6379",

@@ -33,6 +33,7 @@ constexpr const char* kStartupEvents = "200000";
 constexpr const char* kUnreachedNumber = "9007199254740991";
 constexpr const char* kUnlimitedAge = "9007199254740991";  ///< in ms
 constexpr const char* kCredentialRejected = "credential-rejected";
+constexpr const char* kUrlChanged = "redis-url-changed";
 constexpr Duration kPollInterval{1'000};
 constexpr Duration kReconnectDelay{250};
 constexpr int kPollsPerRefresh = 30;  ///< polls between two requests for the server's settings
@@ -133,12 +134,23 @@ void Redis::stop() {
 }
 
 Result<void> Redis::reload(std::string_view settings_json) {
-  const Settings settings(settings_json);
+  auto next = RedisConfig::of(Settings(settings_json), *host_);
+  if (!next) return next.error();
+  const bool changes_tls = next->credentials->usesTls() != config_->credentials->usesTls();
+  const bool changes_server = next->servers != config_->servers || next->sentinels != config_->sentinels;
+  // The password in a URL belongs to that URL's server, and must not be sent to another one.
+  if ((next->credentials->url() || config_->credentials->url()) && (changes_tls || changes_server)) {
+    const std::string text =
+        "redis.url: the scheme, host or port has changed; the node uses the previous server and credentials until it "
+        "restarts";
+    host_->log().write(Level::Warning, kUrlChanged, text);
+    warnings_.tell(*host_, {.id = kUrlChanged, .text = text, .about = "redis"});
+    return {};
+  }
+  warnings_.withdraw(kUrlChanged, "redis");
   // Turning TLS on or off needs a restart, and the other credentials may depend on it.
-  if (settings.boolean("redis.tls") != config_->credentials->usesTls()) return {};
-  auto created = Credentials::create(settings, *host_);
-  if (!created) return created.error();
-  config_->credentials = std::move(*created);
+  if (changes_tls) return {};
+  config_->credentials = std::move(next->credentials);
   warnings_.withdraw(kCredentialRejected, "redis");
   login_ = Login::Outdated;
   return {};

@@ -66,11 +66,18 @@ Result<void> ServerInfo::isFit() const {
 namespace {
 
 /// Does nothing if there is no password.
-void sendAuth(Connection& connection, Credentials& login, Connection::Done done) {
-  if (!login.user().empty()) {
-    connection.send({"AUTH", login.user(), login.password()}, std::move(done));
-  } else if (login.hasPassword()) {
-    connection.send({"AUTH", login.password()}, std::move(done));
+void sendAuth(Connection& connection, Credentials& source, Connection::Done done) {
+  const auto login = source.login();
+  auto redacted = [done = std::move(done)](const Result<Reply>& reply) {
+    if (reply) return done(reply);
+    // A server on which AUTH is disabled quotes the command's arguments in its error.
+    const auto& text = reply.error().text;
+    done(Error{reply.error().code, text.substr(0, text.find(", with args"))});
+  };
+  if (!login.user.empty()) {
+    connection.send({"AUTH", login.user, login.password}, std::move(redacted));
+  } else if (!login.password.empty()) {
+    connection.send({"AUTH", login.password}, std::move(redacted));
   }
 }
 

@@ -9,6 +9,7 @@ namespace sse::test {
 /// The plugin's settings as a node hands them over: the defaults, and what `changed` has.
 inline std::string settingsWith(const nlohmann::json& changed) {
   nlohmann::json settings = {{"redis.servers", {"127.0.0.1:6379"}},
+                             {"redis.url", nullptr},
                              {"redis.sentinels", nullptr},
                              {"redis.master", "mymaster"},
                              {"redis.user", nullptr},
