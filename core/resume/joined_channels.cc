@@ -1,6 +1,7 @@
 #include "resume/joined_channels.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "channel/client_id.h"
 #include "channel/history.h"
@@ -43,7 +44,13 @@ bool JoinedChannels::lacksKept(std::size_t channel) const { return journal_.hist
 
 std::uint64_t JoinedChannels::pastUntil(std::uint64_t position) const { return journal_.history().pastUntil(position); }
 
-channel::Newest JoinedChannels::newest(std::size_t count) const { return journal_.history().newest(query_, count); }
+channel::Newest JoinedChannels::newest(std::size_t count) const {
+  std::vector<channel::Log*> counted(query_.logs.begin(), query_.logs.end());
+  std::erase_if(counted, [](const channel::Log* log) { return isPresenceChannel(log->name()); });
+  auto query = query_;
+  query.logs = counted;
+  return journal_.history().newest(query, count);
+}
 
 std::optional<std::uint64_t> JoinedChannels::oldestWith(std::string_view publisher_id) const {
   return journal_.history().beforePublisherId(query_, publisher_id);

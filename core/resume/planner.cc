@@ -16,10 +16,13 @@ Start startAfter(std::uint64_t after, Start::Basis basis, std::string_view id, c
   return start;
 }
 
-/// The position after which the node's memory has every event of the channels, and every broadcast.
+/// The position after which the node's memory has every event of the channels, and every broadcast. Presence
+/// channels are ignored.
 std::uint64_t completeAfter(const Channels& channels) {
   auto floor = channels.broadcasts().floor;
-  for (std::size_t i = 0; i < channels.size(); ++i) floor = std::max(floor, channels.extent(i).floor);
+  for (std::size_t i = 0; i < channels.size(); ++i) {
+    if (!channels.isPresence(i)) floor = std::max(floor, channels.extent(i).floor);
+  }
   return floor;
 }
 
@@ -283,6 +286,18 @@ void followRuns(Start& start, const ResumeRequest& request, const Channels& chan
   start.as_kept = false;
 }
 
+/// Starts the presence channels with new events. The stream begins with the current client list, so earlier joins and
+/// leaves are neither sent nor missed.
+void skipOldPresence(Start& start, const Channels& channels) {
+  for (std::size_t i = 0; i < channels.size(); ++i) {
+    if (!channels.isPresence(i)) continue;
+    start.since.resize(channels.size() + 1);
+    start.told.resize(channels.size());
+    start.since[i] = start.told[i] = channels.head();
+  }
+  std::erase_if(start.gaps, [&](const Gap& gap) { return channels.isPresence(gap.channel); });
+}
+
 /// The channels whose runs this node has to read from the log before the stream can start. A channel that was recovered
 /// for this request is among them if a limit has evicted it again.
 std::vector<std::string> unknownChannels(const Start& start, const ResumeRequest& request, const Channels& channels) {
@@ -304,6 +319,7 @@ Plan plan(const ResumeRequest& request, const Channels& channels, const Checkpoi
     return AskLog{.recover = std::move(unknown)};
   }
   followRuns(*start, request, channels);
+  if (start->basis == Start::Basis::Last) skipOldPresence(*start, channels);
   return planned;
 }
 

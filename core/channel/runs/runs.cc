@@ -28,7 +28,7 @@ bool isSince(const Entry& entry, const Query& query) {
   if (entry.channel().empty()) return entry.position() > query.since.back();
   for (std::size_t i = 0; i < query.logs.size(); ++i) {
     const auto& name = query.logs[i]->name();
-    bool has = name == entry.channel() || ChannelPattern::isName(name);
+    bool has = name == entry.channel() || (ChannelPattern::isName(name) && !isPresenceChannel(entry.channel()));
     forEachName(entry.moreChannels(), [&](std::string_view other) { has = has || other == name; });
     if (has && entry.position() > query.since[i]) return true;
   }
