@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "access/forwarded.h"
+#include "api/admin/audited_request.h"
 #include "base/tag.h"
 #include "http/response.h"
 
@@ -62,7 +63,12 @@ void ErrorResponder::note(const server::Exchange& connection, int status, std::s
                           std::string_view body) const {
   const auto* head = connection.asked();
   if (head != nullptr && isAutomatic(head->path)) return;
-  note(connection, head, status, reasonIn(status, type, body));
+  const auto reason = reasonIn(status, type, body);
+  note(connection, head, status, reason);
+  if (auto* audited = AuditedRequest::of(connection)) {
+    const auto identity = user_.connection == &connection ? user_.identity : std::string_view();
+    audited->onRejected(status, reason, identity, parts_.refusals.denials());
+  }
 }
 
 void ErrorResponder::note(const server::Exchange& connection, const http::Head* head, int status,

@@ -144,6 +144,7 @@ void Refusals::tell(Logger& log, Clock::time_point now, bool all) {
     }
   }
   for (const auto& row : due) write(log, row);
+  denials_.tick(log, now, all);
 }
 
 std::vector<Refusals::Row> Refusals::rows() const {

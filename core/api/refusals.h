@@ -11,6 +11,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "api/admin/denial_limit.h"
 #include "sse/log.h"
 #include "sse/loop.h"
 
@@ -64,6 +65,8 @@ class Refusals {
   [[nodiscard]] std::vector<Row> rows() const;
   /// Returns the latest rejections of an identity or client ID, most recent first. [any]
   [[nodiscard]] std::vector<Row> of(std::string_view user) const;
+  /// Returns the limit on audit lines for rejected requests. `tell` starts its periods. [any]
+  [[nodiscard]] DenialLimit& denials() { return denials_; }
 
  private:
   /// Keeps the latest rejections for each name, which is an identity or a client ID. When it is full, it evicts the
@@ -90,6 +93,7 @@ class Refusals {
   Row& rowOf(std::string kind, Clock::time_point now);
   static void write(Logger& log, const Row& row);
 
+  DenialLimit denials_;
   mutable std::mutex mutex_;
   std::map<std::string, Row, std::less<>> rows_;  ///< by method, status and reason
   ByName of_identities_;

@@ -1,11 +1,19 @@
 #include "api/admin/admin_handler.h"
 
+#include <string>
+
 #include "api/publish/deadline.h"
 #include "channel/entry.h"
 
 namespace sse::api {
 
 void AdminHandler::authorize(const Request& request, EventKind kind) {
+  if (kind == EventKind::DeleteChannel) {
+    parts_.audit.watch(AuditAction::DeleteChannel, request, request.channel);
+  } else {
+    const auto target = std::string(request.client) + " on " + std::string(request.channel);
+    parts_.audit.watch(AuditAction::DisconnectClient, request, target);
+  }
   if (parts_.errors.forbidForeign(request)) return;
   parts_.authorizer.authorize(
       request, {Action::Admin, {&request.channel, 1}, request.client},

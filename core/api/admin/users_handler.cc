@@ -53,6 +53,7 @@ void UsersHandler::authorize(const Request& request, std::function<void(const Re
 }
 
 void UsersHandler::lookUp(const Request& request) const {
+  parts_.audit.watch(AuditAction::LookUpUser, request, request.channel);
   authorize(request, [this](const Request& asked, const Decision& caller) {
     parts_.audit.record(AuditAction::LookUpUser, asked, caller, asked.channel);
     auto finish = parts_.pages.begin(asked, "application/json");
@@ -61,6 +62,8 @@ void UsersHandler::lookUp(const Request& request) const {
 }
 
 void UsersHandler::tryToken(const Request& request) const {
+  // No target: patterns are expensive to compile, so the channels are parsed only for an operator.
+  parts_.audit.watch(AuditAction::TryToken, request, {});
   authorize(request, [this](const Request& asked, const Decision& caller) { checkToken(asked, caller); });
 }
 

@@ -10,6 +10,7 @@
 namespace sse::api {
 
 void ExportHandler::exportAll(const Request& request) const {
+  parts_.audit.watch(AuditAction::Export, request, "all");
   if (parts_.errors.forbidForeign(request)) return;
   parts_.authorizer.authorize(request, {Action::Admin}, [this](const Request& as_admin, const Decision&) {
     parts_.authorizer.authorize(as_admin, {Action::Subscribe}, [this](const Request& allowed, const Decision& caller) {
@@ -19,8 +20,9 @@ void ExportHandler::exportAll(const Request& request) const {
 }
 
 void ExportHandler::listChannels(const Request& request) const {
-  if (parts_.errors.forbidForeign(request)) return;
   const auto match = http::param(request.head.query, "match");
+  parts_.audit.watch(AuditAction::Export, request, "names of " + (match ? match->value_or("") : ""));
+  if (parts_.errors.forbidForeign(request)) return;
   const auto pattern = match ? ChannelPattern::wildcard(match->value_or("")) : match.error();
   if (!pattern) return parts_.errors.problem(request, http::kInvalidParameter, "match: " + pattern.error().text);
   const auto list = [this, pattern = *pattern](const Request& allowed, const Decision& caller) {
@@ -48,6 +50,8 @@ void ExportHandler::readPage(const Request& request, const Decision& caller,
   if (cursor->value_or("").empty()) {
     const auto scope = pattern ? "names of " + std::string(ChannelPattern::shown(pattern->name())) : "all";
     parts_.audit.record(AuditAction::Export, request, caller, scope);
+  } else if (auto* audited = AuditedRequest::of(request.connection)) {
+    audited->start(caller.identity);
   }
   const auto ticket = parts_.waiting.keep(request);
   parts_.scans->read({std::move(pattern), cursor->value_or("")}, [this, ticket](Result<Scans::Page> page) {
@@ -64,6 +68,8 @@ void ExportHandler::respond(const Request& request, const Result<Scans::Page>& p
     if (code == Code::LimitReached) return parts_.errors.retryLater(request, 429, text);
     return parts_.errors.problem(request, code == Code::NotFound ? 404 : 409, text);
   }
+  auto* audited = AuditedRequest::of(request.connection);
+  if (audited != nullptr && !page->cursor.empty()) audited->deferOutcome();
   const auto percent = std::to_string(page->status.percent);
   const auto streams = std::to_string(page->status.durable_streams);
   const auto evicted = std::to_string(page->status.evicted_percent.value_or(0));

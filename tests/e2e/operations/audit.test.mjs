@@ -1,5 +1,6 @@
 // The audit log: who deleted, disconnected or looked up what, and from where.
 import assert from 'node:assert/strict';
+import { startCluster } from '../../harness/cluster.mjs';
 import { expect } from '../../harness/durable.mjs';
 import { call, text } from '../../harness/http.mjs';
 import * as http2 from '../../harness/http2.mjs';
@@ -7,23 +8,31 @@ import { secret, signed } from '../../harness/mercure.mjs';
 import { freePort } from '../../harness/node.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { bearer } from '../../harness/tokens.mjs';
+import { transports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const operator = (sub) => signed({ sub, sse: { publish: ['*'], subscribe: ['*'], admin: ['*'] } });
 const guarded = { auth: ['jwt'], jwt: { secret } };
 const forwarded = { 'x-forwarded-for': '203.0.113.7' };
 
-/** Waits for `count` complete audit lines, and returns all of them. */
-function auditLines(node, count) {
+/** Waits for `count` complete audit lines of a kind, by default those of requests, and returns all of them. */
+function auditLines(node, count, kind = /audit-(?!outcome|denied)/) {
   return until(`${count} audit lines`, () => {
     const complete = node.log.split('\n').slice(0, -1);
-    const lines = complete.filter((line) => line.includes('audit-'));
+    const lines = complete.filter((line) => kind.test(line));
     return lines.length >= count && lines;
   });
 }
 
 const auditRecords = async (node, count) =>
   (await auditLines(node, count)).map((line) => JSON.parse(line)).map(({ id, fields }) => ({ id, ...fields }));
+
+async function outcomes(node, count) {
+  const records = (await auditLines(node, count, /audit-(outcome|denied)/)).map((line) => JSON.parse(line).fields);
+  return records.map(
+    ({ identity, action, target, outcome, status }) => `${identity} ${action} ${target}: ${outcome} ${status}`,
+  );
+}
 
 scenario('each administrative action is logged once, with the identity and address of its caller', async (stage) => {
   const admin = { port: await freePort() };
@@ -57,6 +66,17 @@ scenario('each administrative action is logged once, with the identity and addre
     { id: 'audit-try-token', ...caller, channels: 'news' },
     { id: 'audit-look-up-user', identity: '', address: '127.0.0.1', user: 'bob' },
   ]);
+  assert.deepEqual(await outcomes(node, 9), [
+    'anna delete-channel a: denied 403',
+    'anna delete-channel notes: denied 403',
+    'anna look-up-user bob: denied 403',
+    'ops delete-channel user/7: succeeded 204',
+    'ops disconnect-client anna on chat: succeeded 204',
+    'ops delete-channel notes: succeeded 204',
+    'ops look-up-user anna: succeeded 200',
+    'ops try-token : succeeded 200',
+    ' look-up-user bob: succeeded 200',
+  ]);
   assert.ok(!node.log.includes(token) && !node.log.includes(user));
 });
 
@@ -69,14 +89,25 @@ scenario('an export is logged once, however many pages it has, and so is a searc
   }
   assert.equal((await call(node, 'GET', '/export', { headers: bearer(signed({ sub: 'anna' })) })).status, 403);
   assert.equal((await call(node, 'HEAD', '/export', { headers })).status, 200);
-  const cursor = (await call(node, 'GET', '/export', { headers })).headers['export-cursor'];
-  assert.equal((await call(node, 'GET', `/export?cursor=${cursor}`, { headers })).status, 200);
+  let cursor = (await call(node, 'GET', '/export', { headers })).headers['export-cursor'];
+  do {
+    const page = await call(node, 'GET', `/export?cursor=${cursor}`, { headers });
+    assert.equal(page.status, 200);
+    cursor = page.headers['export-cursor'];
+  } while (cursor);
+  assert.equal((await call(node, 'GET', '/export?cursor=forgotten', { headers })).status, 404);
   assert.equal((await call(node, 'GET', '/export/channels?match=user/*', { headers })).status, 200);
 
   const record = { id: 'audit-export', identity: 'ops', address: '127.0.0.1' };
   assert.deepEqual(await auditRecords(node, 2), [
     { ...record, scope: 'all' },
     { ...record, scope: 'names of user/*' },
+  ]);
+  assert.deepEqual(await outcomes(node, 4), [
+    'anna export all: denied 403',
+    'ops export all: succeeded 200',
+    'ops export all: failed 404',
+    'ops export names of user/*: succeeded 200',
   ]);
 });
 
@@ -95,6 +126,13 @@ scenario('callers cannot forge fields or their address, in either log format', a
   ]);
 });
 
+scenario('a token that a caller has put into the path by mistake is not logged', async (stage) => {
+  const node = await stage.node(guarded);
+  await call(node, 'DELETE', '/channel/a&access_token=misplaced');
+  assert.deepEqual(await outcomes(node, 1), [' delete-channel a&access_token: denied 401']);
+  assert.doesNotMatch(node.log, /misplaced/);
+});
+
 scenario('a burst of deletions is logged completely', async (stage) => {
   const node = await stage.node();
   const session = await http2.connect(stage, node);
@@ -102,4 +140,38 @@ scenario('a burst of deletions is logged completely', async (stage) => {
     await Promise.all(Array.from({ length: 50 }, () => http2.request(session, 'DELETE', '/channel/same')));
   }
   assert.equal((await auditLines(node, 1000)).length, 1000);
+  assert.deepEqual(await outcomes(node, 1000), Array(1000).fill(' delete-channel same: succeeded 204'));
+});
+
+scenario("a caller's repeated denials are limited and counted, and do not hide those of others", async (stage) => {
+  const node = await stage.node(guarded);
+  const session = await http2.connect(stage, node);
+  for (let round = 0; round < 12; round++) {
+    await Promise.all(Array.from({ length: 50 }, () => http2.request(session, 'DELETE', '/channel/a')));
+  }
+  await call(node, 'GET', '/export', { headers: bearer(signed({ sub: 'anna' })) });
+  await node.stop();
+  const summaries = await auditLines(node, 1, /audit-denials-omitted/);
+  const omitted = summaries.reduce((sum, line) => sum + Number(JSON.parse(line).fields.count), 0);
+  const logged = await outcomes(node, 601 - omitted);
+  assert.ok(omitted >= 400, `${omitted} omitted`);
+  assert.deepEqual(logged, [
+    ...Array(600 - omitted).fill(' delete-channel a: denied 401'),
+    'anna export all: denied 403',
+  ]);
+});
+
+scenario('a deletion whose caller leaves before storage confirms it has an unknown outcome', async (stage) => {
+  const {
+    nodes: [node],
+    proxies: [proxy],
+  } = await startCluster(stage, transports.redis, { size: 1, proxied: true });
+  const session = await http2.connect(stage, node);
+  const release = proxy.delay();
+  const request = session.request({ ':method': 'DELETE', ':path': '/channel/a' }).on('error', () => {});
+  request.end();
+  await auditLines(node, 1);
+  session.destroy();
+  assert.match((await outcomes(node, 1))[0], /^ delete-channel a: unknown/);
+  release();
 });

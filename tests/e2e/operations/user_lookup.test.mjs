@@ -118,7 +118,7 @@ async function servesWithoutReach(stage, cluster) {
   assert.deepEqual([found.reach, ...brief(found)], ['none', 'a 1']);
   await publish(nodes[1], '/publish/c', { data: 1 });
   assert.equal((await reader.next()).data, '1');
-  const withoutAudit = nodes[0].log.replace(/^.*"audit-look-up-user".*$/gm, '');
+  const withoutAudit = nodes[0].log.replace(/^.*"audit-(look-up-user|outcome)".*$/gm, '');
   assert.doesNotMatch(withoutAudit, /lookup|presence/);
 }
 
