@@ -87,6 +87,7 @@ bool Expiry::renew(std::uint32_t slot, std::uint32_t generation, std::optional<C
   Session* session = owner_.find(slot, generation);
   if (session == nullptr) return false;
   if (credential != 0 || session->extra() != nullptr) session->extras().credential = credential;
+  if (StreamTrace* trace = traceOf(*session)) trace->revoked = false;
   set(*session, end);
   owner_.metrics_.renewed.add();
   return true;
@@ -98,6 +99,7 @@ void Expiry::revoke(const RevokedCredentials& credentials) {
       continue;
     set(*session, owner_.loop_.now());
     timed_[session->slot()].end = now();
+    if (StreamTrace* trace = traceOf(*session)) trace->revoked = true;
   }
 }
 

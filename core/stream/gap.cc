@@ -35,4 +35,23 @@ std::string gapLines(std::string_view channel, std::string_view last_event_id, s
   return block + "}\n\n";
 }
 
+std::string_view gapReasonIn(std::string_view lines) {
+  // Quotes are escaped in JSON strings, so neither a channel name nor an ID can contain this text.
+  constexpr std::string_view kKey = R"(,"reason":")";
+  const auto key = lines.find(kKey);
+  if (key == std::string_view::npos) return {};
+  lines.remove_prefix(key + kKey.size());
+  return lines.substr(0, lines.find('"'));
+}
+
+std::vector<std::string_view> gapDataIn(std::string_view lines) {
+  constexpr std::string_view kField = "\ndata: ";
+  std::vector<std::string_view> objects;
+  for (auto field = lines.find(kField); field != std::string_view::npos; field = lines.find(kField)) {
+    lines.remove_prefix(field + kField.size());
+    objects.push_back(lines.substr(0, lines.find('\n')));
+  }
+  return objects;
+}
+
 }  // namespace sse::stream

@@ -102,7 +102,9 @@ void Pump::run(Session& session, const channel::OlderEvents::Page* older) {
   texts_.clear();
   frames_.clear();
   gzip_ = owner_.own_lines_.stateOf(session);
-  end_ = wrote_ = false;
+  holes_.clear();
+  end_.reset();
+  wrote_ = false;
   gaps_ = 0;
   answer_ = {};
   collect(session);
@@ -128,7 +130,7 @@ void Pump::chargeStall(Session& session) {
   extra.stall->set({extra.pending.capacity(), extra.partial, values != nullptr ? values->heldEntries() : nullptr});
   while (Session* stalled = stalls_.nextToClose(owner_.settings_.stalled_budget)) {
     owner_.metrics_.stalled_closed.add();
-    owner_.close(*stalled, CloseReason::Slow);
+    owner_.close(*stalled, CloseReason::Stalled);
   }
 }
 
@@ -209,7 +211,7 @@ void Pump::collectEntries(Session& session) {
   }
   // Deleting a channel takes the history from under its readers: they do not lag. Clients learn of unsent events, of
   // this channel and of others, as a gap when they reconnect.
-  end_ = answer_.deletion > query.opened;
+  if (answer_.deletion > query.opened) end_ = CloseReason::Deleted;
   answer_ = {session.cursor(), false, false};
   if (!end_) owner_.close(session, CloseReason::Slow);
 }
@@ -384,7 +386,7 @@ void Pump::addEntries(Session& session, std::size_t first) {
     gave_id = true;
     if (!addGaps(session, entry.position() - 1)) return;
     if (ends) {
-      end_ = true;
+      end_ = entry.kind() == EventKind::DeleteChannel ? CloseReason::Deleted : CloseReason::Disconnected;
       answer_ = {entry.position(), false, false};
       return;
     }
@@ -546,6 +548,7 @@ void Pump::addHole(Session& session, const channel::Entry& hole, std::uint64_t b
   }
   if (logs.empty()) return;
   add(framed(session, shownTo(session, blocks)), {What::Hole, hole.position(), nullptr});
+  holes_.push_back(std::move(blocks));
 }
 
 /// Gaps as the client is told of them.
@@ -601,6 +604,7 @@ std::size_t Pump::sentUpTo(Session& session, std::size_t sent) {
   session.stopIn({}, 0);
   std::size_t delivered = 0;
   std::size_t gaps_out = 0;
+  std::size_t holes_out = 0;
   const channel::Entry* oldest = nullptr;
   for (std::size_t i = 0; i < iov_.size(); ++i) {
     const Part& part = parts_[i];
@@ -611,8 +615,8 @@ std::size_t Pump::sentUpTo(Session& session, std::size_t sent) {
     if (taken == 0 && !due) break;
     session.moveTo(part.position);
     owner_.own_lines_.stateOf(session) = part.gzip;
-    gaps_out += part.what == What::Gap ? 1 : 0;
-    if (part.what == What::Gap || part.what == What::Hole) owner_.metrics_.gaps.add();
+    if (part.what == What::Gap) owner_.recorder_.noteGaps(session, session.extra()->gaps[gaps_out++].lines);
+    if (part.what == What::Hole) owner_.recorder_.noteGaps(session, holes_[holes_out++]);
     if (part.what == What::Entry || part.what == What::Body) {
       ++delivered;
       if (oldest == nullptr) oldest = part.entry;
@@ -646,7 +650,7 @@ void Pump::account(const Session& session, std::size_t delivered, const channel:
 
 void Pump::finish(Session& session) {
   session.moveTo(answer_.upto);
-  if (end_) return owner_.close(session, CloseReason::Node);
+  if (end_) return owner_.close(session, *end_);
   Tap* tap = tapOf(session);
   if (tap != nullptr && !answer_.more) tap->takeCurrent(std::exchange(session.extras().current_line, {}));
   const bool over = answer_.over || (tap != nullptr && tap->isOver(session.cursor(), !answer_.more));

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <sys/types.h>
 #include <sys/uio.h>
@@ -96,13 +97,14 @@ class Pump {
   std::vector<Part> parts_;
   std::vector<std::unique_ptr<std::string>> texts_;  ///< keeps text parts alive during the write
   std::vector<channel::EntryRef> frames_;            ///< and packed ones
+  std::vector<std::string> holes_;                   ///< the gap events of each Hole part, in order
   GzipState gzip_;                                   ///< of a stream in gzip, behind what was collected
   channel::Answer answer_;
   const channel::OlderEvents::Page* older_ = nullptr;  ///< of this round
   std::size_t gaps_ = 0;                               ///< of the session's, how many were collected
   bool skips_duplicates_ = false;                      ///< as Session::skipsDuplicates
   bool wrote_ = false;                                 ///< the socket has accepted bytes in this round
-  bool end_ = false;                                   ///< the stream ends behind what was collected
+  std::optional<CloseReason> end_;                     ///< the stream ends behind what was collected
 };
 
 }  // namespace sse::stream

@@ -1,6 +1,7 @@
 #include "stream/search.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "channel/client_id.h"
 
@@ -48,16 +49,15 @@ bool Search::step(const Streamer& streamer) {
     return true;  // counting a backlog is expensive, so it ends this step
   }
   if (slot_ < streamer.slots_.size()) return true;
+  streamer.recorder_.appendClosed(closed_, user_);
+  std::ranges::sort(closed_, std::greater(), &ClosedStream::closed_at_us);
   slot_ = 0;
   return false;
 }
 
 FoundStream Search::describe(const Streamer& streamer, const Session& session) {
   FoundStream found;
-  found.client = session.client();
-  if (session.extra() != nullptr) found.identity = session.extra()->identity;
-  for (const auto* log : session.logs()) found.channels.push_back(log->name());
-  found.age_s = streamer.nowUs() / 1'000'000 - session.openedAt();
+  static_cast<StreamRecord&>(found) = streamer.recorder_.describe(session);
   found.backlog = backlogOf(session, streamer.journal_);
   found.blocked = session.blocked();
   found.expires_in_s = streamer.expiry_->secondsLeft(session);

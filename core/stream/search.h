@@ -11,12 +11,8 @@
 
 namespace sse::stream {
 
-/// One stream as an operator sees it.
-struct FoundStream {
-  std::string client;
-  std::string identity;
-  std::vector<std::string> channels;
-  std::int64_t age_s = 0;
+/// An open stream as an operator sees it.
+struct FoundStream : StreamRecord {
   std::optional<std::size_t> backlog;  ///< number of events not yet written; unset for a stream of current values
   bool blocked = false;                ///< its socket is full
   std::optional<std::int64_t> expires_in_s;
@@ -40,6 +36,8 @@ class Search {
   /// Returns the first kMaxFound matches. `total` counts all of them.
   [[nodiscard]] const std::vector<FoundStream>& found() const { return found_; }
   [[nodiscard]] std::size_t total() const { return total_; }
+  /// Returns the user's closed streams, most recent first.
+  [[nodiscard]] const std::vector<ClosedStream>& closed() const { return closed_; }
 
  private:
   static FoundStream describe(const Streamer& streamer, const Session& session);
@@ -48,6 +46,7 @@ class Search {
   std::size_t slot_ = 0;
   std::size_t total_ = 0;
   std::vector<FoundStream> found_;
+  std::vector<ClosedStream> closed_;
 };
 
 }  // namespace sse::stream

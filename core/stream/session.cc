@@ -23,7 +23,7 @@ std::optional<CloseReason> discardInput(net::Connected& socket, std::uint16_t& c
     const ssize_t got = socket.receive(ignored);
     if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) return CloseReason::Client;
     if (got > 0) count += static_cast<std::uint16_t>(got);
-    if (count > Session::kMostIgnored) return CloseReason::Node;
+    if (count > Session::kMostIgnored) return CloseReason::Input;
     if (got < static_cast<ssize_t>(ignored.size())) return std::nullopt;
   }
 }

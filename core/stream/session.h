@@ -22,6 +22,7 @@
 #include "stream/client_kind.h"
 #include "stream/stall_budget.h"
 #include "stream/stream_options.h"
+#include "stream/stream_record.h"
 #include "stream/tap.h"
 
 namespace sse::stream {
@@ -79,12 +80,12 @@ struct SessionExtra : Replay, StreamOptions {
   std::uint64_t first_cursor = UINT64_MAX;    ///< the stream has read everything from this position to its cursor
   std::uint64_t reported_discontinuity = 0;   ///< position of the newest Entry::discontinuous whose gap was queued
   std::unique_ptr<StallBudget::Claim> stall;  ///< null unless a full socket has left it holding memory
+  std::unique_ptr<StreamTrace> trace;         ///< null unless it has an identity or a chosen client ID
+  std::shared_ptr<const void> read_interest;  ///< set while `awaits_older`; releasing it drops a queued read
 
   [[nodiscard]] Partial halfWritten() const { return {partial.get(), partial_sent}; }
 };
 class Streamer;
-
-enum class CloseReason : std::uint8_t { Client, Slow, Node, Expired, Ended };
 
 /// Where a stream stands between the journal and its socket.
 enum class Progress : std::uint8_t {
@@ -263,6 +264,11 @@ class alignas(64) Session final : public net::Pollable {
 /// Null if the stream has none.
 [[nodiscard]] inline Tap* tapOf(const Session& session) {
   return session.extra() != nullptr ? session.extra()->tap.get() : nullptr;
+}
+
+/// Null unless the stream has an identity or a chosen client ID.
+[[nodiscard]] inline StreamTrace* traceOf(const Session& session) {
+  return session.extra() != nullptr ? session.extra()->trace.get() : nullptr;
 }
 
 /// Null unless the stream reads current values.

@@ -22,6 +22,7 @@ struct StreamSettings {
   std::int64_t drain_retry_ms = 1'000;
   std::size_t max_channels = 255;
   std::size_t stalled_budget = 128UL << 20;  ///< bytes per loop; see StallBudget
+  std::size_t lookup_budget = 4UL << 20;     ///< bytes per loop; see Recorder
   std::uint64_t clients_per_channel = 0;
   std::uint64_t streams_per_identity = 0;
   std::uint64_t streams_per_client = 16;

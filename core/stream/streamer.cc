@@ -41,7 +41,7 @@ void LifeCheck::endDue() {
     const Check check = checks_.extract(checks_.begin()).mapped();
     checked_.erase(check.generation);
     Session* session = owner_.find(check.slot, check.generation);
-    if (session != nullptr && check.probe.isGone(check.fd)) owner_.close(*session, CloseReason::Client);
+    if (session != nullptr && check.probe.isGone(check.fd)) owner_.close(*session, CloseReason::Unresponsive);
   }
   if (!checks_.empty()) wait();
 }
@@ -110,6 +110,16 @@ bool awaitsPump(const Session& session) { return !session.live() && session.pace
 std::string idAt(std::uint64_t position, const Session& session, const Streamer& streamer) {
   const ValueReader* values = valuesOf(session);
   return values != nullptr ? resume::valueIdOf(values->cursor()) : streamer.positionText(position);
+}
+
+bool isClientGone(CloseReason reason) { return reason == CloseReason::Client || reason == CloseReason::Unresponsive; }
+
+bool isClientSlow(CloseReason reason) { return reason == CloseReason::Slow || reason == CloseReason::Stalled; }
+
+Counter& closeCounterOf(CloseReason reason, StreamMetrics& metrics) {
+  if (isClientGone(reason)) return metrics.closed_by_client;
+  if (isClientSlow(reason)) return metrics.closed_slow;
+  return reason == CloseReason::Expired ? metrics.closed_expired : metrics.closed_by_us;
 }
 
 constexpr Duration kTick{250};
@@ -191,7 +201,7 @@ Session* Streamer::open(Opening&& opening, const Joined& joined, Start&& start) 
   const auto had_line = identities ? hadLine(start.had) : std::string();
   auto current_line = identities ? currentLine(journal_, start.after.value_or(0)) : std::string();
   const std::string shown_id = std::move(start.shown_id);
-  seconds_ = static_cast<std::uint32_t>(nowUs() / 1'000'000);
+  seconds_ = nowSeconds();
   auto* session = new Session(*this, {.socket = std::move(opening.socket),
                                       .outlet = opening.outlet,
                                       .framing = opening.framing,
@@ -268,6 +278,7 @@ void Streamer::place(Session& session, Opening& opening, const Joined& joined) {
 void Streamer::prepare(Session& session, Opening& opening, const std::string& shown_id) {
   auto id = shown_id.empty() ? positionText(session.cursor()) : shown_id;
   if (valuesOf(session) != nullptr) id.clear();
+  Recorder::noteOpened(session, id);
   own_lines_.begin(session, std::move(opening.head));
   own_lines_.tell(session, openingLines(session.kind(), jittered(settings_.retry_ms), id));
   if (!opening.greeting.empty()) own_lines_.tell(session, opening.greeting);
@@ -324,9 +335,12 @@ void Streamer::dropReaders(Readers* readers) {
 
 void Streamer::close(Session& session, CloseReason reason) {
   if (session.closed()) return;
-  if (reason == CloseReason::Node || reason == CloseReason::Expired) farewell(session, jittered(settings_.retry_ms));
-  // The id of the End has to be the last one: by it the client is told not to come back.
-  if (reason == CloseReason::Ended) own_lines_.end(session, {});
+  if (reason == CloseReason::Ended) {
+    // The id of the End has to be the last one: by it the client is told not to come back.
+    own_lines_.end(session, {});
+  } else if (!isClientGone(reason) && !isClientSlow(reason)) {
+    farewell(session, jittered(settings_.retry_ms));
+  }
   end(session, reason);
 }
 
@@ -337,12 +351,9 @@ void Streamer::returnSocket(net::Connected socket, std::string unsent) {
 }
 
 void Streamer::end(Session& session, CloseReason reason) {
+  recorder_.noteClosing(session, reason);
   session.close();
-  (reason == CloseReason::Client    ? metrics_.closed_by_client
-   : reason == CloseReason::Slow    ? metrics_.closed_slow
-   : reason == CloseReason::Expired ? metrics_.closed_expired
-                                    : metrics_.closed_by_us)
-      .add();
+  closeCounterOf(reason, metrics_).add();
   metrics_.subscribers.add(-1);
   if (hasOwnClient(session)) {
     clients_.release(session.logs()[0]->name(), session.extra()->client,
@@ -383,11 +394,11 @@ Session* Streamer::find(std::uint32_t slot, std::uint32_t generation) const {
   return slots_[slot]->generation() == generation ? slots_[slot] : nullptr;
 }
 
-void Streamer::closeAt(std::uint32_t slot, std::uint32_t generation, std::int64_t retry_ms) {
+void Streamer::closeAt(std::uint32_t slot, std::uint32_t generation, std::int64_t retry_ms, CloseReason reason) {
   Session* session = find(slot, generation);
   if (session == nullptr) return;
   farewell(*session, retry_ms);
-  end(*session, CloseReason::Node);
+  end(*session, reason);
 }
 
 void Streamer::pumpSoon(Session& session) {
@@ -413,7 +424,10 @@ bool Streamer::pumpQueued() {
 void Streamer::askOlder(Session& session, std::uint64_t until) {
   channel::OlderEvents::Wanted wanted{{}, session.cursor(), until};
   for (const auto* log : session.logs()) wanted.channels.push_back(log->name());
-  session.extras().awaits_older = true;
+  auto& extra = session.extras();
+  extra.awaits_older = true;
+  extra.read_interest = std::make_shared<bool>();
+  wanted.requester = {extra.identity, extra.address_hash, extra.read_interest};
   older_->read(std::move(wanted),
                [this, slot = session.slot(), generation = session.generation()](channel::OlderEvents::Page page) {
                  loop_.post([this, slot, generation, page = std::move(page)] {
@@ -425,12 +439,13 @@ void Streamer::askOlder(Session& session, std::uint64_t until) {
 /// A client that is sent away comes back by itself, from where it stands.
 void Streamer::takeOlder(Session& session, const channel::OlderEvents::Page& page) {
   session.extras().awaits_older = false;
-  if (page.failed) return close(session, CloseReason::Node);
+  session.extras().read_interest.reset();
+  if (page.failed) return close(session, CloseReason::Storage);
   pumpNow(session, &page);
 }
 
 bool Streamer::turn() {
-  seconds_ = static_cast<std::uint32_t>(nowUs() / 1'000'000);
+  seconds_ = nowSeconds();
   const bool walks_left = fan_out_->turn();
   const bool pumps_left = pumpQueued();
   const bool deserted_left = dropDeserted();
@@ -454,7 +469,7 @@ void Streamer::heartbeat(Session& session) {
   const std::int64_t age_ms = (std::int64_t{seconds_} - session.openedAt()) * 1000;
   if (settings_.max_age_ms > 0 &&
       age_ms >= settings_.max_age_ms - (session.generation() % 8) * settings_.max_age_ms / 32) {
-    return close(session, CloseReason::Node);
+    return close(session, CloseReason::MaxAge);
   }
   // A little early, as looks are spread, but never much more often than asked for.
   const std::int64_t least_idle_ms = std::max(settings_.heartbeat_ms * 3 / 4 - 1000, settings_.heartbeat_ms / 2);
@@ -463,7 +478,7 @@ void Streamer::heartbeat(Session& session) {
   if (!session.live() && !searches(session) && !awaitsPump(session)) return;
   // Where its client comes back to, it is found out again whether that event will ever come.
   const bool waits = age_ms >= kLongestWaitMs && session.cursor() > settled_ && session.cursor() > journal_.head();
-  if (waits) return close(session, CloseReason::Node);
+  if (waits) return close(session, CloseReason::NodeBehind);
   sayPosition(session);
 }
 
@@ -493,7 +508,7 @@ void Streamer::drainTick() {
     if (position != told) drain_.ending(position);
     told = position;
     closeAt(static_cast<std::uint32_t>(slot - 1), slots_[slot - 1]->generation(),
-            jittered(settings_.drain_retry_ms, 0.5));
+            jittered(settings_.drain_retry_ms, 0.5), CloseReason::Shutdown);
   }
   if (live_ == 0 && loop_.now() >= socket_returned_at_ + kReuseGrace) {
     if (drain_.done) std::exchange(drain_.done, nullptr)();

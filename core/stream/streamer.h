@@ -23,6 +23,7 @@
 #include "stream/expiry.h"
 #include "stream/own_lines.h"
 #include "stream/readers.h"
+#include "stream/recorder.h"
 #include "stream/session.h"
 #include "stream/settings.h"
 
@@ -118,10 +119,11 @@ class Streamer {
   /// to an outlet, and to a socket together with those of a few more requests of this turn. [loop]
   Session* open(Opening&& opening, const Joined& joined, Start&& start);
 
-  /// Ends a stream; Node and Expired write the closing bytes first. [loop]
+  /// Ends a stream. Writes the closing bytes first, unless the client is gone or does not read. [loop]
   void close(Session& session, CloseReason reason);
   /// Ends the stream with that place and generation, told to come back after about `retry_ms`. [loop]
-  void closeAt(std::uint32_t slot, std::uint32_t generation, std::int64_t retry_ms);
+  void closeAt(std::uint32_t slot, std::uint32_t generation, std::int64_t retry_ms,
+               CloseReason reason = CloseReason::Node);
   /// Closes all streams evenly over the window, each with a `retry:` of its own; then calls `done`. Calls `ending` with
   /// each position at which streams are told to resume, before they are told. [loop]
   void drain(std::function<void(std::uint64_t position)> ending, std::function<void()> done);
@@ -144,7 +146,10 @@ class Streamer {
   using SocketSink = std::function<void(net::Connected socket, std::string unsent)>;
   /// Must be called before the first such stream is opened. [loop]
   void returnSocketsTo(SocketSink sink) { socket_sink_ = std::move(sink); }
-  void setSettings(const StreamSettings& settings) { settings_ = settings; }
+  void setSettings(const StreamSettings& settings) {
+    settings_ = settings;
+    recorder_.setBudget(settings.lookup_budget);
+  }
   [[nodiscard]] const StreamSettings& settings() const { return settings_; }
 
  private:
@@ -155,6 +160,7 @@ class Streamer {
   friend class FanOut;
   friend class PresenceRepair;
   friend class Pump;
+  friend class Recorder;
   /// A session to be pumped. Named, as it may end before its turn comes.
   struct Due {
     std::uint32_t slot;
@@ -196,6 +202,7 @@ class Streamer {
   void end(Session& session, CloseReason reason);
   [[nodiscard]] std::uint64_t reached(const Session& session) const;
   [[nodiscard]] std::int64_t nowUs() const;
+  [[nodiscard]] std::uint32_t nowSeconds() const { return static_cast<std::uint32_t>(nowUs() / 1'000'000); }
 
   net::EventLoop& loop_;
   const unsigned number_;
@@ -206,6 +213,7 @@ class Streamer {
   StreamSettings settings_;
   OwnLines own_lines_{settings_};
   StreamMetrics& metrics_;
+  Recorder recorder_{*this, metrics_.metrics, settings_.lookup_budget};
   std::vector<Session*> slots_;
   std::vector<std::uint32_t> free_slots_;
   std::uint32_t generation_ = 0;

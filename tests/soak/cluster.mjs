@@ -14,6 +14,7 @@ const limits = {
   history: { max_age: '2m', budget: '8MiB' },
   // Records of removed values last an hour unless they exceed a quarter of this budget.
   latest: { budget: '2MiB' },
+  stream: { lookup_budget: '256KiB' },
   grow: { max_ended: 500 },
   jwt: { secret, cache_entries: 2000 },
 };

@@ -3,46 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/admin/search_json.h"
 #include "api/json_text.h"
-#include "sse/channel_pattern.h"
 #include "sse/messages.h"
-#include "sse/presence.h"
 
 namespace sse::api {
 namespace {
 
-constexpr std::size_t kMaxChannelsShown = 50;
-constexpr std::size_t kMaxStreamBytes = LookupSent::kMostBytes / 4;
-
 nlohmann::json silentNode(const std::string& name) { return {{"node", name}, {"state", "silent"}}; }
-
-nlohmann::json foundJson(const stream::FoundStream& found) {
-  auto names = found.channels;
-  std::erase_if(names, isPresenceChannel);
-  nlohmann::json row{
-      {"client", found.client},         {"identity", found.identity}, {"channels", nlohmann::json::array()},
-      {"channels_total", names.size()}, {"age_s", found.age_s},       {"blocked", found.blocked}};
-  names.resize(std::min(names.size(), kMaxChannelsShown));
-  for (const auto& name : names) row["channels"].push_back(ChannelPattern::shown(name));
-  if (found.backlog) row["backlog"] = *found.backlog;
-  if (found.expires_in_s) row["expires_in_s"] = *found.expires_in_s;
-  return row;
-}
-
-nlohmann::json searchJson(const stream::Search& search, const Refusals& refusals) {
-  auto streams = nlohmann::json::array();
-  std::size_t bytes = 0;
-  for (const auto& found : search.found()) {
-    auto row = foundJson(found);
-    bytes += jsonText(row).size();
-    if (bytes > kMaxStreamBytes) break;
-    streams.push_back(std::move(row));
-  }
-  return {{"state", "answered"},
-          {"streams", streams},
-          {"streams_total", search.total()},
-          {"refused", refusedJson(refusals.of(search.user()))}};
-}
 
 /// Makes the parser drop values that are nested more deeply than any valid response, because copying and serializing
 /// JSON are recursive.

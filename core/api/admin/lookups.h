@@ -16,7 +16,7 @@
 
 namespace sse::api {
 
-/// Finds a user's open streams and rejected requests on all nodes, and responds to the lookups of other nodes. Owned by
+/// Finds a user's streams and rejected requests on all nodes, and responds to the lookups of other nodes. Owned by
 /// the running node, and outlives the node's threads. It is used on the control thread, but its searches run on the
 /// event loops.
 ///

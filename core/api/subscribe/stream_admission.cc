@@ -101,7 +101,7 @@ std::optional<bool> StreamAdmission::claimClient(const Request& request, const s
   parts_.counters.clients_replaced.add();
   const auto& owner = parts_.loops[claim.replaced->loop];
   owner.loop->post([streamer = owner.streamer, old = *claim.replaced, retry] {
-    streamer->closeAt(old.slot, old.generation, retry.count());
+    streamer->closeAt(old.slot, old.generation, retry.count(), stream::CloseReason::Replaced);
   });
   return true;
 }
