@@ -39,7 +39,7 @@ function eventsModule() {
 }
 
 /** The console's classic scripts, in execution order. They share one global scope, so their names must not change. */
-const consoleScripts = ['page', 'ask', 'metrics', 'charts', 'live', 'tables', 'views', 'users', 'main'];
+const consoleScripts = ['page', 'ask', 'metrics', 'charts', 'live', 'tables', 'views', 'diagnosis', 'users', 'main'];
 
 /** The console's inline script. White space is removed to keep the page small. */
 function consoleScript() {

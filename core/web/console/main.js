@@ -48,7 +48,7 @@ const poll = {
     for (const id of ['nodes', 'channels', 'warnings', 'refused']) $(id).replaceChildren();
     for (const id of ['status-problem', 'channels-empty']) show($(id), true);
     for (const id of ['status-problem', 'channels-empty', 'ready']) say($(id), 'unavailable', 'none');
-    for (const id of ['warnings-section', 'refused-section']) show($(id), false);
+    for (const id of ['warnings-section', 'gaps-section', 'delays-section', 'refused-section']) show($(id), false);
     const needed = 'To see status, channels and metrics, enter a token that has the admin permission on *.';
     say($('banner'), `${needed} The node responded: ${problem.message}`);
     if (!token) $('access').open = true;
@@ -80,6 +80,7 @@ const poll = {
         poll.many = status.channels_total > kManyChannels;
         if (status.log) poll.filled = Date.now() - status.node.uptime_s * 1000 + kFilling;
         showStatus(status);
+        showDelays(status.delays);
         showClients(status.presence).catch(() => say($('here'), ''));
         const now = { at: performance.now(), ...status.cluster.totals };
         const rates = poll.sums ? ratesOf(poll.sums, now) : { published: null, delivered: null };
@@ -98,6 +99,7 @@ const poll = {
         const now = latencyBuckets(text);
         charts.latency.add([0.5, 0.99].map((share) => poll.last && quantile(poll.last, now, share)));
         poll.last = now;
+        showGaps(text);
         // The page may come from admin.port, which speaks no TLS.
         if (/^sse_node_tls_expiry_seconds /m.test(text)) poll.scheme = 'https:';
       },

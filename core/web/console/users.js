@@ -1,5 +1,6 @@
 // @ts-check
-/* global $, age, count, fetched, make, plural, rowOf, say, show, showTroubles */
+/* global $, age, ago, clock, count, fetched, kCloseReasons, kGapReasons, make, plural */
+/* global rowOf, say, show, showTroubles */
 /* exported forgetAnswers, lookUp, tryToken */
 
 /**
@@ -14,17 +15,29 @@
  * @property {'answered'} state
  * @property {UserStream[]} streams
  * @property {number} streams_total
+ * @property {ClosedStream[]} [closed] Absent if the node runs an older version.
  * @property {UserRefusal[]} refused
  *
- * @typedef {object} UserStream
+ * @typedef {object} StreamRecord
  * @property {string} client
  * @property {string} identity
  * @property {string[]} channels
  * @property {number} channels_total
  * @property {number} age_s
- * @property {number} [backlog]
- * @property {boolean} blocked
- * @property {number} [expires_in_s]
+ * @property {string} [first_id]
+ * @property {string} [last_id]
+ * @property {SentGap[]} [gaps]
+ * @property {number} [gaps_total]
+ *
+ * @typedef {StreamRecord & { backlog?: number, blocked: boolean, expires_in_s?: number }} UserStream
+ * @typedef {StreamRecord & { reason: string, seconds_ago: number }} ClosedStream
+ *
+ * @typedef {object} SentGap
+ * @property {string} channel
+ * @property {string} reason
+ * @property {string} last_event_id
+ * @property {string | null} oldest_id
+ * @property {number} seconds_ago
  */
 
 const kMostBacklog = 1000;
@@ -58,25 +71,74 @@ async function answerIn(output, path, options, shown) {
   }
 }
 
+/** @type {(text: string, detail?: string | false) => HTMLElement} */
+const cell = (text, detail) => make('td', null, text, make('small', null, detail || ''));
+
+/** @param {number} secondsAgo */
+const clockAt = (secondsAgo) => clock(new Date(Date.now() - secondsAgo * 1000));
+
+/** @param {StreamRecord} stream */
+function channelsCell(stream) {
+  const more = stream.channels_total - stream.channels.length;
+  return cell(stream.channels.join(', '), more > 0 && `and ${count(more)} more`);
+}
+
+/** @param {StreamRecord} stream */
+function idsCell({ first_id: first, last_id: last, gaps_total: gaps = 0 }) {
+  const range = [first && `after ${first}`, last && `up to ${last}`].filter(Boolean).join(', ');
+  return cell(range || '–', gaps > 0 && plural(gaps, 'gap'));
+}
+
 /**
  * @param {string} node
  * @param {UserStream} stream
  */
 function streamRow(node, stream) {
   const { backlog, expires_in_s: left } = stream;
-  /** @type {(text: string, detail?: string | false) => HTMLElement} */
-  const cell = (text, detail) => make('td', null, text, make('small', null, detail || ''));
-  const more = stream.channels_total - stream.channels.length;
   const behind = backlog === undefined ? '–' : `${count(backlog)}${backlog >= kMostBacklog ? ' or more' : ''}`;
   return rowOf(
     $('user-streams'),
-    cell(stream.channels.join(', '), more > 0 && `and ${count(more)} more`),
+    channelsCell(stream),
     cell(node),
     cell(stream.client, stream.identity),
     cell(age(stream.age_s)),
+    idsCell(stream),
     cell(behind, stream.blocked && 'the client is not reading'),
     cell(left === undefined ? 'never' : `in ${age(left)}`),
   );
+}
+
+/** @param {ClosedStream & { node: string }} stream */
+function closedRow(stream) {
+  return rowOf(
+    $('user-closed'),
+    channelsCell(stream),
+    cell(stream.node),
+    cell(clockAt(stream.seconds_ago + stream.age_s), `for ${age(stream.age_s)}`),
+    cell(clockAt(stream.seconds_ago), ago(stream.seconds_ago)),
+    idsCell(stream),
+    cell(stream.reason, kCloseReasons[stream.reason]),
+  );
+}
+
+/** @param {AnsweredNode[]} nodes */
+function showUserGaps(nodes) {
+  const rows = nodes.flatMap(({ node, streams, closed = [] }) => {
+    const gaps = [...streams, ...closed].flatMap((stream) => stream.gaps ?? []);
+    return gaps.map((gap, i) => ({
+      key: `${node} ${i}`,
+      text: [gap.reason, kGapReasons[gap.reason]].filter(Boolean).join(': '),
+      details: [
+        gap.channel,
+        gap.last_event_id && `missed events after ${gap.last_event_id}`,
+        gap.oldest_id && `oldest available ${gap.oldest_id}`,
+        `on ${node}`,
+      ],
+      seconds_ago: gap.seconds_ago,
+    }));
+  });
+  rows.sort((a, b) => a.seconds_ago - b.seconds_ago);
+  showTroubles('user-gaps', rows);
 }
 
 /** @param {AnsweredNode[]} nodes */
@@ -100,15 +162,24 @@ function showUser({ nodes, reach }) {
   $('user-streams').replaceChildren(...rows);
   show($('user-table'), rows.length > 0);
   show($('user-next'), rows.length > 0);
+  const closed = answered.flatMap((row) => row.closed?.map((stream) => ({ ...stream, node: row.node })) ?? []);
+  closed.sort((a, b) => a.seconds_ago - b.seconds_ago);
+  $('user-closed').replaceChildren(...closed.map(closedRow));
+  show($('user-closed-section'), closed.length > 0);
+  showUserGaps(answered);
   showUserRefusals(answered);
   const missing = nodes.filter((row) => row.state !== 'answered').map((row) => `${row.node} ${kNoAnswer[row.state]}.`);
+  for (const row of answered) {
+    if (!row.closed) missing.push(`${row.node} runs an older version, which records neither closed streams nor gaps.`);
+  }
   if (reach === 'none') missing.push(kNoReach);
   $('user-missing').replaceChildren(...missing.map((text) => make('li', null, text)));
   const total = answered.reduce((sum, row) => sum + row.streams_total, 0);
-  show($('user-hint'), answered.length > 0 && total === 0);
+  show($('user-hint'), answered.length > 0 && total + closed.length === 0);
   const parts = [
     plural(total, 'stream'),
     total > rows.length && `${count(rows.length)} shown`,
+    closed.length > 0 && `${count(closed.length)} recently closed`,
     `searched on ${answered.map(({ node }) => node).join(', ') || 'no node'}`,
     reach === 'listeners' && 'nodes that run older versions are not included',
   ];
