@@ -186,7 +186,16 @@ PluginChoice choiceOf(const config::Values& values) {
 }
 
 PluginSet::Settings pluginSettings(const config::Values& values) {
-  return [&values](std::string_view owner) { return values.settingsJson(owner); };
+  return [&values](std::string_view owner) {
+    auto json = values.settingsJson(owner);
+    if (owner != "filter/schema") return json;
+    // Only the filter knows whether its rules need the publisher's identity, and the SDK does not expose `auth`.
+    const auto auth = values.list("auth");
+    const bool all_anonymous =
+        !auth.empty() && auth[0] == "open" && (auth.size() == 1 || setup::PublicAccess::of(values).everything());
+    if (all_anonymous) json.insert(1, R"("all_anonymous":true,)");
+    return json;
+  };
 }
 
 }  // namespace sse::kernel

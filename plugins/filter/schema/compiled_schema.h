@@ -3,29 +3,72 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
-#include <string_view>
+#include <utility>
+#include <variant>
 #include <vector>
 
+#include "filter/schema/regex.h"
 #include "filter/schema/strict_json.h"
 
 namespace sse::schema {
 
-/// In Check::fragment, `{"x-subschema": N}` stands for the subschema at index N of the CompiledSchema.
+/// In a LibraryTest, `{"x-subschema": N}` stands for the subschema at index N of the CompiledSchema.
 inline constexpr const char* kSubschemaKeyword = "x-subschema";
+
+/// Keywords that valijson evaluates. The other tests cover those that it lacks, or evaluates wrongly or too slowly.
+/// They refer to subschemas by index.
+struct LibraryTest {
+  std::shared_ptr<const Json> fragment;  ///< a draft 7 schema whose subschemas are all `kSubschemaKeyword`
+  bool accepts_whole_numbers = false;    ///< for the type `integer`, which includes 1.0 and 1e30
+};
+
+using NumberTest = std::function<bool(double)>;
+
+/// `enum` or `const`.
+struct EnumTest {
+  std::set<std::string> values;  ///< as `canonicalText`
+  std::size_t longest = 0;       ///< the size of the longest of them
+};
+
+struct UniqueItemsTest {};
+
+/// `contains`, `minContains` and `maxContains`.
+struct ContainsTest {
+  std::size_t subschema = 0;
+  std::size_t min = 1;
+  std::optional<std::size_t> max = {};
+};
+
+/// `properties`, `patternProperties` and `additionalProperties`.
+struct FieldsTest {
+  std::map<std::string, std::size_t> named;
+  std::vector<std::pair<StringTest, std::size_t>> patterns;
+  std::size_t additional = 0;
+};
+
+struct ReferenceTest {
+  std::size_t target = 0;
+};
+
+/// `anyOf` or `oneOf`. A *tag* is a constant that a branch requires, such as the value of a field `type`.
+struct UnionTest {
+  std::vector<std::size_t> branches;
+  bool exactly_one = false;
+
+  // Set by `indexUnions`.
+  std::optional<std::string> tag_field = {};                    ///< if absent, the tag is the value itself
+  std::map<std::string, std::vector<std::size_t>> tagged = {};  ///< branches by the `canonicalText` of their tags
+  std::vector<std::size_t> untagged = {};
+  std::size_t longest_tag = 0;
+};
 
 /// One condition of a schema: usually one keyword, or a few that only work together.
 struct Check {
-  /// The valijson library evaluates the kind Library, which covers most checks. The other kinds replace keywords that
-  /// it evaluates wrongly or in unbounded time.
-  enum class Kind : std::uint8_t {
-    Library,      ///< evaluates `fragment`
-    IntegerType,  ///< like Library, but also accepts any whole number, such as 1.0 or 1e30
-    String,       ///< calls `accepts_string` if the value is a string
-    Number,       ///< calls `accepts_number` if the value is a number
-    UniqueItems,
-  };
   /// Which error to report if the check fails.
   enum class Report : std::uint8_t {
     Own,       ///< this check's own `problem`
@@ -35,23 +78,22 @@ struct Check {
     Closest,   ///< the error of the branch that came closest to matching
   };
 
-  Kind kind = Kind::Library;
+  std::variant<LibraryTest, StringTest, NumberTest, EnumTest, UniqueItemsTest, ContainsTest, FieldsTest, ReferenceTest,
+               UnionTest>
+      test;
   Report report = Report::Own;
-  std::shared_ptr<const Json> fragment = {};  ///< a draft 7 schema whose subschemas are all `kSubschemaKeyword`
-  std::function<bool(std::string_view)> accepts_string = {};
-  std::function<bool(double)> accepts_number = {};
   std::string problem = {};  ///< the error, as `POINTER: problem`; the JSON Pointer is relative to the checked value
-
-  // The check's cost, excluding subschemas. A *step* is the unit of work with which Validator limits validation time.
-  std::size_t steps = 1;
-  std::size_t steps_per_block = 0;   ///< additional steps for every `kBlockBytes` of a string value
-  bool compares_containers = false;  ///< `steps_per_block` also applies to arrays and objects
 };
 
-inline constexpr std::size_t kBlockBytes = 64;
+struct Subschema {
+  std::vector<Check> checks;
+  bool nullable = false;  ///< null is valid regardless of the checks
+};
 
-/// A schema as a list of subschemas, each a list of checks. The first is the root. References are resolved, and no
-/// subschema leads back to itself without descending into the value.
-using CompiledSchema = std::vector<std::vector<Check>>;
+struct CompiledSchema {
+  /// The first is the root. No subschema leads back to itself without descending into the value.
+  std::vector<Subschema> subschemas;
+  std::vector<std::string> warnings;  ///< the parts of the schema that have no effect, as `POINTER: problem`
+};
 
 }  // namespace sse::schema

@@ -12,6 +12,14 @@ bool isListed(const std::vector<std::string>& names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();
 }
 
+/// Whether a page would attribute an event with this name to the node. Hyphens are ignored, because the browser client
+/// drops them to find a callback: `clientleft` also reaches `onclientleft`.
+bool imitatesNodeEvent(std::string name) {
+  std::erase(name, '-');
+  return name == "clients" || name == "clientjoined" || name == "clientleft" || name == "gap" ||
+         name == "tokenexpiring" || name.starts_with("ssecluster");
+}
+
 }  // namespace
 
 bool Rule::covers(const FilterEvent& event) const {
@@ -48,6 +56,8 @@ Result<void> Rule::admits(const FilterEvent& event) const {
   if (!isListed(events, name) && !isListed(events, "*"))
     return invalid("event: expected one of " + abbreviated(Json(events).dump()) + ", got \"" + abbreviated(name) +
                    "\"");
+  if (!isListed(events, name) && imitatesNodeEvent(std::string(name)))
+    return invalid("event: \"" + abbreviated(name) + "\" is reserved for the node's own events; choose another name");
   if (event.data.size() > max_bytes) {
     return invalid("data: expected at most " + std::to_string(max_bytes) + " bytes, got " +
                    std::to_string(event.data.size()));

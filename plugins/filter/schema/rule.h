@@ -17,7 +17,7 @@ namespace sse::schema {
 struct Rule {
   std::vector<std::string> channels;
   std::vector<ChannelPattern> patterns;
-  std::vector<std::string> events = {"message"};  ///< allowed event names; "*" allows all
+  std::vector<std::string> events = {"message"};  ///< allowed event names; "*" allows all but the node's own
   std::vector<std::string> trusted_users;         ///< contains no empty string
   std::vector<std::string> trusted_inputs;        ///< contains no empty string
   std::size_t max_bytes = 16UL * 1024;            ///< maximum size of the event's data, before stamping
@@ -26,6 +26,7 @@ struct Rule {
   bool allow_runs = false;
   std::optional<Stamp> stamp;
   std::optional<Validator> validator;
+  std::vector<std::string> warnings;  ///< see CompiledSchema::warnings
 
   /// Whether the event can reach one of the rule's channels, and its publisher is not trusted.
   [[nodiscard]] bool covers(const FilterEvent& event) const;

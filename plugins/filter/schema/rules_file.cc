@@ -52,6 +52,7 @@ Result<void> readChannels(const Json& value, Rule& rule) {
 Result<void> readSchema(const Json& value, Rule& rule) {
   auto compiled = compileSchema(value);
   if (!compiled) return compiled.error();
+  rule.warnings = compiled->warnings;
   auto validator = Validator::create(std::move(*compiled));
   if (!validator) return validator.error();
   rule.validator = std::move(*validator);
@@ -93,23 +94,26 @@ Result<void> readRuleField(const std::string& key, const Json& value, Rule& rule
 /// Detects the common case of a schema that forbids the field for the publisher's identity, and so rejects every event.
 bool forbidsField(const Json& schema, const std::string& field) {
   if (!schema.is_object() || schema.value("additionalProperties", Json()) != false) return false;
-  return !schema.value("properties", Json::object()).contains(field);
+  return !schema.contains("patternProperties") && !schema.value("properties", Json::object()).contains(field);
 }
 
 Result<Rule> readRule(const Json& entry) {
   if (!entry.is_object()) return unexpectedValue("an object", entry);
   Rule rule;
+  std::string problems;
   for (const auto& [key, value] : entry.items()) {
     if (const auto field = readRuleField(key, value, rule); !field)
-      return invalid(pointerSegment(key) + field.error().text);
+      appendProblems(problems, pointerSegment(key), field.error().text);
   }
-  if (rule.channels.empty() && rule.patterns.empty())
-    return invalid(R"(/channels: expected at least one channel or pattern, such as "chat/*")");
-  if (!rule.stamp && !rule.validator) return invalid(": expected schema, stamp or both, got neither");
-  if (rule.stamp && rule.validator && forbidsField(entry["schema"], entry["stamp"].get<std::string>())) {
-    return invalid("/schema: the schema validates the stamped data, so add " + entry["stamp"].dump() +
-                   " to its properties");
+  if (entry.value("channels", Json::array()) == Json::array())
+    appendProblems(problems, "/channels", R"(: expected at least one channel or pattern, such as "chat/*")");
+  if (!entry.contains("stamp") && !entry.contains("schema"))
+    appendProblems(problems, "", ": expected schema, stamp or both, got neither");
+  if (rule.stamp && entry.contains("schema") && forbidsField(entry["schema"], entry["stamp"].get<std::string>())) {
+    appendProblems(problems, "/schema",
+                   ": the schema validates the stamped data, so add " + entry["stamp"].dump() + " to its properties");
   }
+  if (!problems.empty()) return invalid(problems);
   return rule;
 }
 
@@ -121,11 +125,15 @@ Result<std::vector<Rule>> parseRules(std::string_view text) {
   if (!file->is_object() || file->size() != 1 || !file->contains("rules") || !file->at("rules").is_array())
     return invalid(R"(expected {"rules": [{"channels": ["chat/*"], "schema": {...}, "stamp": "user"}, ...]})");
   std::vector<Rule> rules;
-  for (const auto& entry : file->at("rules")) {
-    auto rule = readRule(entry);
-    if (!rule) return invalid("/rules/" + std::to_string(rules.size()) + rule.error().text);
-    rules.push_back(std::move(*rule));
+  std::string problems;
+  for (const auto& [index, entry] : file->at("rules").items()) {
+    if (auto rule = readRule(entry)) {
+      rules.push_back(std::move(*rule));
+    } else {
+      appendProblems(problems, "/rules/" + index, rule.error().text);
+    }
   }
+  if (!problems.empty()) return invalid(problems);
   return rules;
 }
 

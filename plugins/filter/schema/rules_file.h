@@ -8,7 +8,7 @@
 
 namespace sse::schema {
 
-/// Parses the text of `schema.file`. The error starts with a JSON Pointer to the mistake. [any]
+/// Parses the text of `schema.file`. The error has one line for each mistake, which starts with its JSON Pointer. [any]
 Result<std::vector<Rule>> parseRules(std::string_view text);
 
 }  // namespace sse::schema

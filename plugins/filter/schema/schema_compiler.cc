@@ -3,11 +3,17 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "filter/schema/formats.h"
+#include "filter/schema/references.h"
+#include "filter/schema/regex.h"
+#include "filter/schema/union_index.h"
 #include "filter/schema/value_keywords.h"
 
 namespace sse::schema {
@@ -15,28 +21,50 @@ namespace {
 
 using Report = Check::Report;
 
-/// The keywords that contain or refer to subschemas, or identify the schema.
-constexpr std::array<std::string_view, 21> kStructuralKeywords = {"$schema",
-                                                                  "$id",
-                                                                  "$ref",
-                                                                  "$defs",
-                                                                  "definitions",
-                                                                  "allOf",
-                                                                  "anyOf",
-                                                                  "oneOf",
-                                                                  "not",
-                                                                  "if",
-                                                                  "then",
-                                                                  "else",
-                                                                  "items",
-                                                                  "prefixItems",
-                                                                  "additionalItems",
-                                                                  "contains",
-                                                                  "properties",
-                                                                  "additionalProperties",
-                                                                  "propertyNames",
-                                                                  "dependencies",
-                                                                  "dependentRequired"};
+/// The keywords that SchemaCompiler handles itself. Most contain or refer to subschemas.
+constexpr std::array<std::string_view, 29> kStructuralKeywords = {
+    "$schema",
+    "$id",
+    "$ref",
+    "$defs",
+    "definitions",
+    "allOf",
+    "anyOf",
+    "oneOf",
+    "not",
+    "if",
+    "then",
+    "else",
+    "items",
+    "prefixItems",
+    "additionalItems",
+    "contains",
+    "properties",
+    "additionalProperties",
+    "propertyNames",
+    "dependencies",
+    "dependentRequired",
+    "dependentSchemas",
+    "patternProperties",
+    "minContains",
+    "maxContains",
+    "$anchor",
+    "components",
+    "nullable",
+    "format",
+};
+
+/// Pydantic writes a constraint under its Python name if the field is a union or has a validator. Each is listed with
+/// the equivalent keyword, if there is one.
+constexpr std::array<std::pair<std::string_view, const char*>, 7> kPydanticKeywords = {{
+    {"ge", "minimum"},
+    {"gt", "exclusiveMinimum"},
+    {"le", "maximum"},
+    {"lt", "exclusiveMaximum"},
+    {"multiple_of", "multipleOf"},
+    {"max_digits", nullptr},
+    {"decimal_places", nullptr},
+}};
 
 bool isSupportedDialect(const Json& value) {
   if (!value.is_string()) return false;
@@ -45,8 +73,10 @@ bool isSupportedDialect(const Json& value) {
   for (const std::string_view scheme : {"http://", "https://"}) {
     if (uri.starts_with(scheme)) uri.remove_prefix(scheme.size());
   }
-  return uri == "json-schema.org/draft-06/schema" || uri == "json-schema.org/draft-07/schema" ||
-         uri == "json-schema.org/draft/2019-09/schema" || uri == "json-schema.org/draft/2020-12/schema";
+  return uri == "json-schema.org/schema" || uri.starts_with("spec.openapis.org/oas/") ||
+         uri == "json-schema.org/draft-04/schema" || uri == "json-schema.org/draft-06/schema" ||
+         uri == "json-schema.org/draft-07/schema" || uri == "json-schema.org/draft/2019-09/schema" ||
+         uri == "json-schema.org/draft/2020-12/schema";
 }
 
 /// Detects U+0000 in any key or string. valijson stores the names in a schema as C strings, so it would truncate them.
@@ -60,66 +90,65 @@ bool containsNul(const Json& value) {
 }
 
 /// Compiles one schema. Subschemas wait in a queue, so a long chain of references needs no recursion. After an error,
-/// methods record it and continue; `run` then returns the first error and discards what was compiled.
+/// methods record it and continue; `run` then returns all errors and discards what was compiled.
 class SchemaCompiler {
  public:
-  explicit SchemaCompiler(const Json& root) : root_(root) {}
+  explicit SchemaCompiler(const Json& root) : references_(root) { enqueue(root); }
 
   Result<CompiledSchema> run() {
-    enqueue(root_, "");
-    for (; current_ < sources_.size() && error_.empty(); ++current_) {
+    for (; current_ < sources_.size(); ++current_) {
+      compiled_.subschemas.emplace_back();
       compileCurrent();
-      compiled_.push_back(std::exchange(checks_, {}));
     }
-    if (error_.empty()) rejectEndlessRecursion();
-    if (!error_.empty()) return invalid(error_);
+    rejectEndlessRecursion();
+    if (!errors_.empty()) return invalid(errors_);
+    indexUnions(compiled_.subschemas);
     return std::move(compiled_);
   }
 
  private:
   struct Source {
     const Json* schema = nullptr;
-    std::string location;
     std::vector<std::size_t> same_value = {};  ///< indexes of its subschemas with Scope::SameValue
   };
   /// Whether a subschema applies to the value of its parent, or to a part of it.
   enum class Scope : std::uint8_t { SameValue, Part };
 
-  std::size_t enqueue(const Json& schema, std::string location) {
+  /// Queues `schema` for compilation, and returns its index.
+  std::size_t enqueue(const Json& schema, Scope scope = Scope::Part) {
     const auto [entry, is_new] = indexes_.try_emplace(&schema, sources_.size());
-    if (is_new) sources_.push_back({&schema, std::move(location)});
+    if (is_new) sources_.push_back({&schema});
+    if (scope == Scope::SameValue) sources_[current_].same_value.push_back(entry->second);
     return entry->second;
   }
 
-  /// Queues `schema` for compilation, and returns the `{"x-subschema": N}` placeholder that refers to it. `path` is its
-  /// location in the current subschema.
-  Json subschema(const Json& schema, const std::string& path, Scope scope) {
-    const auto index = enqueue(schema, sources_[current_].location + path);
-    if (scope == Scope::SameValue) sources_[current_].same_value.push_back(index);
-    return {{kSubschemaKeyword, index}};
-  }
-
-  /// Returns the placeholder for the subschema of `keyword`. A missing keyword allows anything. It still gets a
-  /// subschema, so that each visited value counts toward the validator's work limit.
-  Json subschemaAt(const std::string& keyword, Scope scope) {
+  /// Queues the subschema of `keyword`. A missing keyword allows anything. It still gets a subschema, so that each
+  /// visited value counts toward the validator's work limit.
+  std::size_t subschemaAt(const std::string& keyword, Scope scope) {
     const auto* schema = find(keyword);
-    return subschema(schema != nullptr ? *schema : anything_, "/" + keyword, scope);
+    return enqueue(schema != nullptr ? *schema : anything_, scope);
   }
 
-  Json subschemaList(const std::string& keyword, Scope scope) {
-    const auto& schemas = *find(keyword);
-    auto list = Json::array();
-    if (!expect(schemas.is_array() && !schemas.empty(), keyword, "a non-empty array of schemas")) return list;
-    for (const auto& schema : schemas)
-      list.push_back(subschema(schema, "/" + keyword + "/" + std::to_string(list.size()), scope));
+  std::vector<std::size_t> subschemaList(const std::string& keyword, Scope scope) {
+    const auto* schemas = find(keyword);
+    std::vector<std::size_t> list;
+    if (schemas == nullptr || !expect(schemas->is_array(), keyword, "an array of schemas")) return list;
+    for (const auto& schema : *schemas) list.push_back(enqueue(schema, scope));
     return list;
   }
 
-  Json subschemaMap(const std::string& keyword) {
-    auto map = Json::object();
-    for (const auto& [name, schema] : membersOf(keyword))
-      map[name] = subschema(schema, "/" + keyword + pointerSegment(name), Scope::Part);
+  std::map<std::string, std::size_t> subschemaMap(const std::string& keyword) {
+    std::map<std::string, std::size_t> map;
+    for (const auto& [name, schema] : membersOf(keyword)) map[name] = enqueue(schema);
     return map;
+  }
+
+  static Json placeholder(std::size_t index) { return {{kSubschemaKeyword, index}}; }
+
+  static Json placeholders(const std::vector<std::size_t>& indexes) {
+    auto list = Json::array();
+    for (const auto index : indexes) list.push_back(placeholder(index));
+    return list;
   }
 
   [[nodiscard]] const Json* find(const std::string& keyword) const {
@@ -134,8 +163,21 @@ class SchemaCompiler {
     return (usable ? *value : anything_).get_ref<const Json::object_t&>();
   }
 
-  void fail(const std::string& problem) {
-    if (error_.empty()) error_ = sources_[current_].location + problem;
+  std::optional<std::size_t> countAt(const std::string& keyword) {
+    if (find(keyword) == nullptr) return std::nullopt;
+    const auto count = readCount(*find(keyword));
+    if (count) return *count;
+    fail("/" + keyword + count.error().text);
+    return std::nullopt;
+  }
+
+  [[nodiscard]] std::string location() const { return references_.locationOf(*sources_[current_].schema); }
+  void fail(const std::string& problem) { appendProblems(errors_, location(), problem); }
+  void warn(const std::string& problem) { compiled_.warnings.push_back(location() + problem); }
+  std::vector<Check>& checks() { return compiled_.subschemas.back().checks; }
+
+  void warnIfPresent(const std::string& keyword, const std::string& missing) {
+    if (find(keyword) != nullptr) warn("/" + keyword + ": this keyword has no effect without " + missing);
   }
 
   bool expect(bool condition, const std::string& keyword, const std::string& expected) {
@@ -144,7 +186,7 @@ class SchemaCompiler {
   }
 
   void add(Json fragment, Report report, std::string problem = ": expected a value that matches the schema") {
-    checks_.push_back(libraryCheck(std::move(fragment), std::move(problem), report));
+    checks().push_back(libraryCheck(std::move(fragment), std::move(problem), report));
   }
 
   void compileCurrent() {
@@ -153,29 +195,62 @@ class SchemaCompiler {
     if (schema == true) return;
     if (!schema.is_object()) return fail(unexpectedValue("a schema, which is an object or a boolean", schema).text);
     // The type comes first, because its error is the clearest.
-    if (const auto* type = find("type")) compileKeyword("type", *type);
+    if (find("type") != nullptr) compileKeyword("type");
     for (const auto& [keyword, value] : schema.items()) {
+      if (keyword == "format") compileFormatKeyword(value);
       if (keyword != "type" && std::ranges::find(kStructuralKeywords, keyword) == kStructuralKeywords.end())
-        compileKeyword(keyword, value);
+        compileKeyword(keyword);
     }
     compileHeader();
     compileReference();
     compileObject();
     compileDependencies("dependencies");
     compileDependencies("dependentRequired");
+    compileDependencies("dependentSchemas");
     compileArray();
+    compileContains();
     compileCombinations();
+    compileConditional();
+    for (const auto& check : checks()) {
+      const auto* test = std::get_if<LibraryTest>(&check.test);
+      if (test != nullptr && containsNul(*test->fragment))
+        return fail(": expected a schema without the character U+0000 in the names of required fields");
+    }
   }
 
-  void compileKeyword(const std::string& keyword, const Json& value) {
-    if (const auto added = compileValueKeyword(keyword, value, checks_); !added)
-      fail(pointerSegment(keyword) + added.error().text);
+  void compileKeyword(const std::string& keyword) {
+    const auto report = [&](const Result<void>& added) {
+      if (!added) fail(pointerSegment(keyword) + added.error().text);
+    };
+    for (const auto& [name, equivalent] : kPydanticKeywords) {
+      if (keyword != name) continue;
+      if (equivalent == nullptr || !find(keyword)->is_number())
+        return warn("/" + keyword + ": this Pydantic constraint is not checked");
+      return report(compileValueKeyword(Json::object({{equivalent, *find(keyword)}}), equivalent, checks()));
+    }
+    report(compileValueKeyword(*sources_[current_].schema, keyword, checks()));
+  }
+
+  void compileFormatKeyword(const Json& value) {
+    if (!expect(value.is_string(), "format", "the name of a format")) return;
+    const auto& name = value.get_ref<const std::string&>();
+    if (compileFormat(name, checks())) return;
+    const auto problem =
+        "/format: the format " + abbreviated(value.dump()) + " is not checked" +
+        (find("pattern") != nullptr ? ", but the pattern next to it is" : "; use pattern to restrict the value");
+    if (format_warnings_.insert(problem).second) warn(problem);
   }
 
   void compileHeader() {
     if (const auto* dialect = find("$schema"))
-      expect(isSupportedDialect(*dialect), "$schema", "draft-06, draft-07, 2019-09 or 2020-12");
-    if (find("$id") != nullptr && current_ > 0) fail("/$id: this keyword is supported only at the root; remove it");
+      expect(isSupportedDialect(*dialect), "$schema", "draft-04, draft-06, draft-07, 2019-09 or 2020-12");
+    if (const auto* nullable = find("nullable")) {
+      expect(nullable->is_boolean(), "nullable", "true or false");
+      compiled_.subschemas.back().nullable = *nullable == true;
+    }
+    // OpenAPI's components are compiled only if a reference leads to them.
+    if (const auto* components = find("components"))
+      expect(components->contains("schemas"), "components", "OpenAPI components with schemas");
     subschemaMap("$defs");
     subschemaMap("definitions");
   }
@@ -183,26 +258,26 @@ class SchemaCompiler {
   void compileReference() {
     const auto* reference = find("$ref");
     if (reference == nullptr) return;
-    const auto uri = reference->is_string() ? reference->get<std::string>() : std::string();
-    if (!expect(uri == "#" || uri.starts_with("#/"), "$ref", "a reference within this schema, such as #/$defs/name"))
-      return;
-    try {
-      const auto index = enqueue(root_.at(Json::json_pointer(uri.substr(1))), uri.substr(1));
-      sources_[current_].same_value.push_back(index);
-      add({{kSubschemaKeyword, index}}, Report::First);
-    } catch (const Json::exception&) {
-      expect(false, "$ref", "a reference to something that exists in this schema");
-    }
+    const auto target = references_.resolve(*sources_[current_].schema, *reference);
+    if (!target) return fail("/$ref" + target.error().text);
+    checks().push_back({ReferenceTest{enqueue(**target, Scope::SameValue)}, Report::First});
   }
 
   void compileObject() {
     if (find("propertyNames") != nullptr)
-      add({{"propertyNames", subschemaAt("propertyNames", Scope::Part)}}, Report::First);
-    if (find("properties") == nullptr && find("additionalProperties") == nullptr) return;
-    const auto properties = subschemaMap("properties");
-    add({{"properties", properties}, {"additionalProperties", subschemaAt("additionalProperties", Scope::Part)}},
-        Report::First);
-    checks_.back().steps += properties.size() / 4;
+      add({{"propertyNames", placeholder(subschemaAt("propertyNames", Scope::Part))}}, Report::First);
+    FieldsTest test;
+    test.named = subschemaMap("properties");
+    for (const auto& [pattern, index] : subschemaMap("patternProperties")) {
+      if (auto regex = compileRegex(pattern)) {
+        test.patterns.emplace_back(std::move(*regex), index);
+      } else {
+        fail("/patternProperties" + pointerSegment(pattern) + regex.error().text);
+      }
+    }
+    if (test.named.empty() && test.patterns.empty() && find("additionalProperties") == nullptr) return;
+    test.additional = subschemaAt("additionalProperties", Scope::Part);
+    checks().push_back({std::move(test), Report::First});
   }
 
   void compileDependencies(const std::string& keyword) {
@@ -211,9 +286,9 @@ class SchemaCompiler {
       add({{"dependencies", Json::object({{field, dependency}})}}, report, problem);
     };
     for (const auto& [field, dependency] : membersOf(keyword)) {
-      if (!dependency.is_array() && keyword == "dependencies") {
-        add_dependency(field, subschema(dependency, "/" + keyword + pointerSegment(field), Scope::SameValue),
-                       Report::First, ": expected a value that matches the schema");
+      if (keyword == "dependentSchemas" || (keyword == "dependencies" && !dependency.is_array())) {
+        add_dependency(field, placeholder(enqueue(dependency, Scope::SameValue)), Report::First,
+                       ": expected a value that matches the schema");
         continue;
       }
       if (!expect(dependency.is_array(), keyword, "arrays of field names")) return;
@@ -229,40 +304,52 @@ class SchemaCompiler {
   void compileArray() {
     const auto* items = find("items");
     const bool old_tuple = items != nullptr && items->is_array() && find("prefixItems") == nullptr;
-    if (!old_tuple && find("additionalItems") != nullptr)
-      fail("/additionalItems: this keyword has no effect unless items is an array; remove it");
-    if (old_tuple || find("prefixItems") != nullptr) {
-      const auto leading = subschemaList(old_tuple ? "items" : "prefixItems", Scope::Part);
-      add({{"items", leading}, {"additionalItems", subschemaAt(old_tuple ? "additionalItems" : "items", Scope::Part)}},
-          Report::First);
-    } else if (items != nullptr) {
-      add({{"items", subschemaAt("items", Scope::Part)}}, Report::First);
+    if (!old_tuple) warnIfPresent("additionalItems", "an array in items");
+    if (items == nullptr && find("prefixItems") == nullptr) return;
+    const auto leading = subschemaList(old_tuple ? "items" : "prefixItems", Scope::Part);
+    const auto others = placeholder(subschemaAt(old_tuple ? "additionalItems" : "items", Scope::Part));
+    if (leading.empty()) return add({{"items", others}}, Report::First);
+    add({{"items", placeholders(leading)}, {"additionalItems", others}}, Report::First);
+  }
+
+  void compileContains() {
+    if (find("contains") == nullptr) {
+      for (const char* keyword : {"minContains", "maxContains"}) warnIfPresent(keyword, "contains");
+      return;
     }
-    if (find("contains") != nullptr) {
-      add({{"contains", subschemaAt("contains", Scope::Part)}}, Report::Own,
-          ": expected an item that matches the schema in contains");
-    }
+    const ContainsTest test{subschemaAt("contains", Scope::Part), countAt("minContains").value_or(1),
+                            countAt("maxContains")};
+    const auto count = std::to_string(test.min) + (test.max ? " to " + std::to_string(*test.max) : " or more");
+    const auto expected = test.min == 1 && !test.max ? "an item that matches" : count + " items that match";
+    checks().push_back({test, Report::Own, ": expected " + expected + " the schema in contains"});
   }
 
   void compileCombinations() {
-    if (find("allOf") != nullptr) add({{"allOf", subschemaList("allOf", Scope::SameValue)}}, Report::First);
+    if (find("allOf") != nullptr && expect(!find("allOf")->empty(), "allOf", "a non-empty array of schemas"))
+      add({{"allOf", placeholders(subschemaList("allOf", Scope::SameValue))}}, Report::First);
     if (find("anyOf") != nullptr) {
-      add({{"anyOf", subschemaList("anyOf", Scope::SameValue)}}, Report::Closest,
-          ": expected a value that matches one of the schemas in anyOf");
+      checks().push_back({UnionTest{.branches = subschemaList("anyOf", Scope::SameValue)}, Report::Closest,
+                          ": expected a value that matches one of the schemas in anyOf"});
     }
     if (find("oneOf") != nullptr) {
-      add({{"oneOf", subschemaList("oneOf", Scope::SameValue)}}, Report::Closest,
-          ": expected a value that matches exactly one of the schemas in oneOf");
+      checks().push_back({UnionTest{.branches = subschemaList("oneOf", Scope::SameValue), .exactly_one = true},
+                          Report::Closest, ": expected a value that matches exactly one of the schemas in oneOf"});
     }
     if (find("not") != nullptr) {
-      add({{"not", subschemaAt("not", Scope::SameValue)}}, Report::Own,
+      add({{"not", placeholder(subschemaAt("not", Scope::SameValue))}}, Report::Own,
           ": expected a value that does not match the schema in not");
     }
-    const bool has_branch = find("then") != nullptr || find("else") != nullptr;
-    if (has_branch != (find("if") != nullptr)) return fail(": expected if together with then or else");
-    if (!has_branch) return;
+  }
+
+  void compileConditional() {
+    if (find("if") == nullptr) {
+      for (const char* keyword : {"then", "else"}) warnIfPresent(keyword, "if");
+      return;
+    }
+    if (find("then") == nullptr && find("else") == nullptr) return warnIfPresent("if", "then or else");
     auto conditional = Json::object();
-    for (const char* keyword : {"if", "then", "else"}) conditional[keyword] = subschemaAt(keyword, Scope::SameValue);
+    for (const char* keyword : {"if", "then", "else"})
+      conditional[keyword] = placeholder(subschemaAt(keyword, Scope::SameValue));
     add(std::move(conditional), Report::Last);
   }
 
@@ -287,21 +374,18 @@ class SchemaCompiler {
     }
   }
 
-  const Json& root_;
+  const References references_;
   const Json anything_ = Json::object();
   std::vector<Source> sources_;
   std::map<const Json*, std::size_t> indexes_;  ///< the index of each subschema in `sources_`
   std::size_t current_ = 0;
-  std::vector<Check> checks_;  ///< the checks compiled so far for the current subschema
   CompiledSchema compiled_;
-  std::string error_;
+  std::set<std::string> format_warnings_;  ///< each is reported only at its first location
+  std::string errors_;
 };
 
 }  // namespace
 
-Result<CompiledSchema> compileSchema(const Json& schema) {
-  if (containsNul(schema)) return invalid(": expected a schema without the character U+0000");
-  return SchemaCompiler(schema).run();
-}
+Result<CompiledSchema> compileSchema(const Json& schema) { return SchemaCompiler(schema).run(); }
 
 }  // namespace sse::schema

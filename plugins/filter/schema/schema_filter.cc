@@ -8,6 +8,7 @@
 #include "filter/schema/strict_json.h"
 #include "sse/config.h"
 #include "sse/file.h"
+#include "sse/host.h"
 
 namespace sse::schema {
 namespace {
@@ -40,14 +41,38 @@ FilterResult stampAndValidate(const std::vector<const Rule*>& rules, const Filte
 
 }  // namespace
 
-Result<void> SchemaFilter::configure(Host& /*host*/, std::string_view settings_json) { return reload(settings_json); }
+/// The node also calls this on a temporary instance before each reload, so `reload` need not repeat the warnings.
+Result<void> SchemaFilter::configure(Host& host, std::string_view settings_json) {
+  if (auto loaded = reload(settings_json); !loaded) return loaded;
+  // The node adds this setting if none of its auth plugins can identify a client.
+  const bool all_anonymous = Json::parse(settings_json).value("all_anonymous", false);
+  const auto all = rules();
+  for (std::size_t i = 0; i < all->size(); ++i) {
+    const auto& rule = (*all)[i];
+    const auto location = "schema.file: /rules/" + std::to_string(i);
+    const auto schema_location = location + "/schema";
+    for (const auto& warning : rule.warnings)
+      host.log().write(Level::Warning, "schema-not-enforced", schema_location + warning);
+    if (rule.stamp && all_anonymous) {
+      host.log().write(Level::Warning, "schema-stamp-without-auth",
+                       location +
+                           "/stamp: a stamp needs an authenticated publisher, but with auth open all clients are "
+                           "anonymous, so their events will be rejected; set auth to jwt, token or webhook");
+    }
+  }
+  return {};
+}
 
 Result<void> SchemaFilter::reload(std::string_view settings_json) {
   const auto path = Settings(settings_json).string("schema.file");
   if (path.empty()) return invalid("schema.file: expected the path of a file with rules, got none");
   const auto text = readFile(path, kMaxFileMib);
   auto parsed = text ? parseRules(*text) : text.error();
-  if (!parsed) return invalid("schema.file: " + path + ": " + parsed.error().text);
+  if (!parsed) {
+    std::string problems;
+    appendProblems(problems, "schema.file: " + path + ": ", parsed.error().text);
+    return invalid(problems);
+  }
   auto replacement = std::make_shared<const std::vector<Rule>>(std::move(*parsed));
   const std::unique_lock lock(mutex_);
   rules_.swap(replacement);

@@ -138,4 +138,13 @@ Error unexpectedValue(const std::string& expected, const Json& value) {
   return invalid(": expected " + expected + ", got " + abbreviated(value.dump()));
 }
 
+void appendProblems(std::string& all, std::string_view location, std::string_view problems) {
+  if (!all.empty()) all += '\n';
+  all += location;
+  for (const char character : problems) {
+    all += character;
+    if (character == '\n') all += location;
+  }
+}
+
 }  // namespace sse::schema

@@ -9,7 +9,8 @@
 #include "sse/result.h"
 
 /// Errors in this plugin have the form `POINTER: problem`. The JSON Pointer is relative and may be empty, so each
-/// caller can put its own location in front. All functions are thread-safe.
+/// caller can put its own location in front. An error in the rules has one such line for each problem. All functions
+/// are thread-safe.
 namespace sse::schema {
 
 using Json = nlohmann::json;
@@ -29,5 +30,7 @@ std::string abbreviated(std::string_view text);
 std::string pointerSegment(std::string_view key);
 /// The error `: expected EXPECTED, got VALUE`.
 Error unexpectedValue(const std::string& expected, const Json& value);
+/// Appends each line of `problems` to the lines in `all`, with `location` in front.
+void appendProblems(std::string& all, std::string_view location, std::string_view problems);
 
 }  // namespace sse::schema

@@ -4,14 +4,15 @@
 #define VALIJSON_USE_EXCEPTIONS 1
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <cmath>
+#include <map>
 #include <new>
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <unordered_map>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <valijson/adapters/nlohmann_json_adapter.hpp>
@@ -19,29 +20,28 @@
 #include <valijson/schema_parser.hpp>
 #include <valijson/validator.hpp>
 
+#include "filter/schema/canonical_text.h"
+#include "filter/schema/step_budget.h"
+
 namespace sse::schema {
 
 struct Validator::Program {
-  struct Step {
-    Check check;
-    std::unique_ptr<valijson::Schema> parsed;  ///< Check::fragment as parsed by valijson, or null if there is none
-  };
-  std::vector<std::vector<Step>> subschemas;
-  std::size_t steps = 0;  ///< cost of running every check once, in the units of Evaluation::spend
+  std::vector<Subschema> subschemas;
+  std::unordered_map<const LibraryTest*, valijson::Schema> parsed;
+  std::size_t steps = 0;  ///< the cost of running every check once
 };
 
 namespace {
 
 using Value = valijson::adapters::NlohmannJsonAdapter;
-using Step = Validator::Program::Step;
 
-constexpr std::size_t kBaseSteps = 256;
-constexpr std::size_t kStepsPerByte = 8;
+constexpr std::size_t kBaseSteps = 1024;
+constexpr std::size_t kStepsPerByte = 16;
 /// Maximum subschema depth: five for each of the 32 levels that data may have.
 constexpr std::size_t kMaxNesting = 160;
-
-/// Ends the whole validation. Merely failing the current subschema would make an enclosing `not` succeed.
-struct TooComplex {};
+/// The result of a reference is cached if it took at least this many steps.
+constexpr std::size_t kMinCachedSteps = 16;
+constexpr std::size_t kMaxCachedResults = 16'384;
 
 /// Why a value is invalid.
 struct Violation {
@@ -59,46 +59,53 @@ struct Violation {
 class Evaluation {
  public:
   Evaluation(const Validator::Program& program, std::size_t bytes)
-      : program_(program), bytes_(bytes), steps_left_(kBaseSteps + program.steps + kStepsPerByte * bytes) {}
+      : program_(program), budget_(kBaseSteps + program.steps + kStepsPerByte * bytes) {}
 
   /// Returns the first violation of the subschema, if any. Throws TooComplex if the step or nesting limit is exceeded.
-  std::optional<Violation> evaluate(std::size_t subschema, const Value& value) {
+  std::optional<Violation> evaluate(std::size_t subschema, const Json& value) {
+    budget_.spend(1);
+    const auto& [checks, nullable] = program_.subschemas[subschema];
+    if (nullable && value.is_null()) return std::nullopt;
     if (++nesting_ > kMaxNesting) throw TooComplex();
-    const auto& steps = program_.subschemas[subschema];
-    const auto string = !steps.empty() && value.isString() ? value.getString() : std::string();
-    spend(1 + string.size() / kBlockBytes);
     std::optional<Violation> violation;
-    for (auto step = steps.begin(); step != steps.end() && !violation; ++step) violation = run(*step, value, string);
+    for (auto check = checks.begin(); check != checks.end() && !violation; ++check) violation = run(*check, value);
     --nesting_;
     return violation;
   }
 
-  /// Called by valijson for a subschema of the current check. If `value` is a field or an item of the value being
-  /// checked, `key` is its name or index.
-  bool descend(std::size_t subschema, const Value& value, std::optional<std::string_view> key) {
-    if (key) spend(key->size() / kBlockBytes);
-    auto& parent = *frame_;
+  /// The value of the innermost running check.
+  [[nodiscard]] const Json& currentValue() const { return *frame_->value; }
+
+  /// Evaluates a subschema of the current check. If `value` is a field or an item of the value being checked, `key` is
+  /// its name or index.
+  bool descend(std::size_t subschema, const Json& value, std::optional<std::string_view> key = std::nullopt) {
+    if (key) budget_.spend(key->size() / kBlockBytes);
     auto violation = evaluate(subschema, value);
-    if (!violation) {
-      ++parent.matches;
-      return true;
-    }
-    if (key) {
+    if (violation && key) {
       violation->text.insert(0, pointerSegment(*key));
       ++violation->depth;
     }
-    const bool is_closer =
-        parent.report == Check::Report::Closest && parent.cause && violation->rank() > parent.cause->rank();
-    if (!parent.cause || parent.report == Check::Report::Last || is_closer) parent.cause = std::move(violation);
-    return false;
+    return frame_->record(std::move(violation));
   }
 
  private:
   /// What the subschemas of one running check have returned.
   struct Frame {
+    const Json* value = nullptr;
     Check::Report report = Check::Report::Own;
     std::optional<Violation> cause = {};
     std::size_t matches = 0;
+
+    /// Returns true if there is no violation.
+    bool record(std::optional<Violation> violation) {
+      if (!violation) {
+        ++matches;
+        return true;
+      }
+      const bool is_closer = report == Check::Report::Closest && cause && violation->rank() > cause->rank();
+      if (!cause || report == Check::Report::Last || is_closer) cause = std::move(violation);
+      return false;
+    }
 
     [[nodiscard]] bool reportsCause() const {
       if (!cause || report == Check::Report::Own) return false;
@@ -106,76 +113,124 @@ class Evaluation {
     }
   };
 
-  void spend(std::size_t steps) {
-    if (steps > steps_left_) throw TooComplex();
-    steps_left_ -= steps;
-  }
-
-  std::optional<Violation> run(const Step& step, const Value& value, const std::string& string) {
-    const auto& check = step.check;
-    const bool is_compared = check.compares_containers && (value.isArray() || value.isObject());
-    spend(check.steps + check.steps_per_block * (is_compared ? bytes_ : string.size()) / kBlockBytes);
-    Frame frame{.report = check.report};
+  std::optional<Violation> run(const Check& check, const Json& value) {
+    budget_.spend(1);
+    Frame frame{.value = &value, .report = check.report};
     auto* const outer = std::exchange(frame_, &frame);
-    const bool valid = passes(step, value, string);
+    const bool valid = std::visit([&](const auto& test) { return this->passes(test, value); }, check.test);
     frame_ = outer;
     if (valid) return std::nullopt;
     if (frame.reportsCause()) return std::move(frame.cause);
     return Violation{check.problem, check.problem.starts_with('/') ? 1U : 0U, check.report == Check::Report::Mismatch};
   }
 
-  bool passes(const Step& step, const Value& value, const std::string& string) {
-    switch (step.check.kind) {
-      case Check::Kind::String: return !value.isString() || step.check.accepts_string(string);
-      case Check::Kind::Number: return !value.isNumber() || step.check.accepts_number(value.getNumber());
-      case Check::Kind::UniqueItems: return !value.isArray() || hasUniqueItems(value);
-      case Check::Kind::IntegerType:
-        if (value.isNumber() && std::trunc(value.getNumber()) == value.getNumber()) return true;
-        break;
-      case Check::Kind::Library: break;
-    }
-    return library_.validate(*step.parsed, value, nullptr);
+  bool passes(const LibraryTest& test, const Json& value) {
+    if (test.accepts_whole_numbers && value.is_number() && std::trunc(value.get<double>()) == value.get<double>())
+      return true;
+    return library_.validate(program_.parsed.at(&test), Value(value), nullptr);
   }
 
-  bool hasUniqueItems(const Value& array) {
+  bool passes(const StringTest& test, const Json& value) {
+    return !value.is_string() || test(value.get_ref<const std::string&>(), budget_);
+  }
+
+  static bool passes(const NumberTest& test, const Json& value) {
+    return !value.is_number() || test(value.get<double>());
+  }
+
+  bool passes(const EnumTest& test, const Json& value) { return test.values.contains(comparable(value, test.longest)); }
+
+  bool passes(const UniqueItemsTest& /*test*/, const Json& value) {
+    if (!value.is_array()) return true;
+    budget_.spend(2 * value.size());
     std::vector<std::string> items;
-    for (const Value item : array.getArray()) appendCanonical(item, items.emplace_back());
+    items.reserve(value.size());
+    for (const auto& item : value) items.push_back(comparable(item, std::string::npos));
     std::ranges::sort(items);
     return std::ranges::adjacent_find(items) == items.end();
   }
 
-  /// Appends text that is the same for two values exactly if they are equal. Objects are already sorted by key.
-  void appendCanonical(const Value& value, std::string& out) {
-    spend(2);
-    if (value.isString()) {
-      appendCanonicalString(value.getString(), out);
-    } else if (value.isNumber()) {
-      std::array<char, 32> digits{};
-      const double number = value.getNumber() + 0.0;  // turns -0 into 0
-      out.append(digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr);
-    } else if (value.isArray()) {
-      out += '[';
-      for (const Value item : value.getArray()) appendCanonical(item, out);
-    } else if (value.isObject()) {
-      out += '{';
-      for (const auto& member : value.getObject()) {
-        appendCanonicalString(member.first, out);
-        appendCanonical(member.second, out);
-      }
-    } else {
-      out += value.isNull() ? "null" : (value.getBool() ? "true" : "false");
+  bool passes(const ContainsTest& test, const Json& value) {
+    if (!value.is_array()) return true;
+    std::size_t count = 0;
+    for (const auto& item : value) {
+      if (count >= test.min && !test.max) break;
+      if (descend(test.subschema, item)) ++count;
     }
-    out += ';';
+    return count >= test.min && count <= test.max.value_or(count);
   }
 
-  void appendCanonicalString(const std::string& string, std::string& out) {
-    spend(string.size() / kBlockBytes);
-    out.append("s").append(std::to_string(string.size())).append(":").append(string);
+  /// Checks the named fields first, because their errors say more about which branch of a union was meant.
+  bool passes(const FieldsTest& test, const Json& value) {
+    if (!value.is_object()) return true;
+    const auto& fields = value.get_ref<const Json::object_t&>();
+    budget_.spend(fields.size() / 4);
+    for (const auto& [name, field] : fields) {
+      const auto named = test.named.find(name);
+      if (named != test.named.end() && !descend(named->second, field, name)) return false;
+    }
+    for (const auto& [name, field] : fields) {
+      bool is_additional = !test.named.contains(name);
+      budget_.spend(test.patterns.size());
+      for (const auto& [matches, subschema] : test.patterns) {
+        if (!matches(name, budget_)) continue;
+        if (!descend(subschema, field, name)) return false;
+        is_additional = false;
+      }
+      if (is_additional && !descend(test.additional, field, name)) return false;
+    }
+    return true;
+  }
+
+  /// Without the cache, each branch of a recursive union would validate the same children again, in exponential time.
+  bool passes(const ReferenceTest& test, const Json& value) {
+    // The address of a scalar does not identify it, because propertyNames checks temporary strings.
+    if (!value.is_structured()) return descend(test.target, value);
+    const std::pair key(&value, test.target);
+    if (const auto cached = results_.find(key); cached != results_.end()) return frame_->record(cached->second);
+    const auto steps_before = budget_.left();
+    auto violation = evaluate(test.target, value);
+    if (steps_before - budget_.left() >= kMinCachedSteps) {
+      if (results_.size() == kMaxCachedResults) results_.clear();
+      results_.emplace(key, violation);
+    }
+    return frame_->record(std::move(violation));
+  }
+
+  bool passes(const UnionTest& test, const Json& value) {
+    const auto try_branches = [&](const std::vector<std::size_t>& branches) {
+      const std::size_t decisive = test.exactly_one ? 2 : 1;
+      for (auto branch = branches.begin(); branch != branches.end() && frame_->matches < decisive; ++branch)
+        descend(*branch, value);
+    };
+    if (test.tagged.empty() || (test.tag_field && !value.contains(*test.tag_field))) {
+      try_branches(test.branches);
+      return frame_->matches == 1;
+    }
+    const auto tagged =
+        test.tagged.find(comparable(test.tag_field ? value.at(*test.tag_field) : value, test.longest_tag));
+    if (tagged != test.tagged.end()) {
+      try_branches(tagged->second);
+    } else if (test.tag_field) {
+      frame_->record(Violation{pointerSegment(*test.tag_field) +
+                                   ": expected a value that selects one of the schemas in " +
+                                   (test.exactly_one ? "oneOf" : "anyOf"),
+                               1, true});
+    }
+    try_branches(test.untagged);
+    return frame_->matches == 1;
+  }
+
+  /// Returns the value's `canonicalText`, and charges for it.
+  std::string comparable(const Json& value, std::size_t max_bytes) {
+    auto canonical = canonicalText(value, max_bytes);
+    budget_.spend(canonical.size() / (value.is_structured() ? 4 : kBlockBytes));
+    return canonical;
   }
 
   const Validator::Program& program_;
-  const std::size_t bytes_;
-  std::size_t steps_left_;
+  StepBudget budget_;
+  std::map<std::pair<const Json*, std::size_t>, std::optional<Violation>> results_;  ///< by value and subschema
   std::size_t nesting_ = 0;
   Frame* frame_ = nullptr;  ///< the subschema results of the innermost running check
   valijson::Validator library_;
@@ -191,15 +246,16 @@ class SubschemaConstraint final : public valijson::constraints::PolyConstraint {
 
   bool validate(const valijson::adapters::Adapter& target, const std::vector<std::string>& context,
                 valijson::ValidationResults* /*results*/) const override {
-    const auto* value = dynamic_cast<const Value*>(&target);
-    if (value == nullptr) {  // for propertyNames, valijson passes the name in an adapter of another type
+    // For propertyNames, valijson passes the name in an adapter of another type.
+    if (dynamic_cast<const Value*>(&target) == nullptr) {
       const Json name = target.asString();
-      return current_evaluation->descend(index_, Value(name), name.get_ref<const std::string&>());
+      return current_evaluation->descend(index_, name, name.get_ref<const std::string&>());
     }
-    // The context is "<root>", followed by "[key]" if valijson has moved on to a field or an item.
-    if (context.size() == 1) return current_evaluation->descend(index_, *value, std::nullopt);
-    const std::string_view key = context.back();
-    return current_evaluation->descend(index_, *value, key.substr(1, key.size() - 2));
+    // An adapter does not expose its value. The context is "<root>", followed by "[index]" for an item of an array.
+    const auto& value = current_evaluation->currentValue();
+    if (context.size() == 1) return current_evaluation->descend(index_, value);
+    const auto item = context.back().substr(1, context.back().size() - 2);
+    return current_evaluation->descend(index_, value.at(std::stoul(item)), item);
   }
 
  private:
@@ -224,14 +280,13 @@ Result<Validator> Validator::create(CompiledSchema schema) {
   valijson::SchemaParser parser(valijson::SchemaParser::kDraft7);
   parser.addConstraintBuilder(kSubschemaKeyword, new SubschemaConstraintBuilder());  // the parser deletes it
   auto program = std::make_shared<Program>();
+  program->subschemas = std::move(schema.subschemas);
   try {
-    for (auto& checks : schema) {
-      auto& steps = program->subschemas.emplace_back();
-      for (auto& check : checks) {
-        auto parsed = check.fragment ? std::make_unique<valijson::Schema>() : nullptr;
-        if (parsed) parser.populateSchema(Value(*check.fragment), *parsed);
-        program->steps += 1 + check.steps;
-        steps.push_back({std::move(check), std::move(parsed)});
+    for (const auto& subschema : program->subschemas) {
+      program->steps += 2 * subschema.checks.size();
+      for (const auto& check : subschema.checks) {
+        if (const auto* test = std::get_if<LibraryTest>(&check.test))
+          parser.populateSchema(Value(*test->fragment), program->parsed[test]);
       }
     }
   } catch (const std::runtime_error& error) {
@@ -245,7 +300,7 @@ Result<void> Validator::validate(const Json& document, std::size_t bytes) const 
   Result<void> result;
   current_evaluation = &evaluation;
   try {
-    if (auto violation = evaluation.evaluate(0, Value(document))) result = invalid(std::move(violation->text));
+    if (auto violation = evaluation.evaluate(0, document)) result = invalid(std::move(violation->text));
   } catch (const TooComplex&) {
     result = invalid(": too complex to validate; send less deeply nested data, or simplify the schema");
   }

@@ -10,9 +10,9 @@ namespace sse::schema {
 
 /// Validates documents against one schema with valijson, in bounded time and stack. Owned by a Rule. Immutable. [any]
 ///
-/// valijson receives one Check (compiled_schema.h) at a time, and calls back for each subschema. The callback counts
-/// *steps* (units of work) and the nesting depth, so the limits hold for any combination of `$ref`, `anyOf` and
-/// `oneOf`. A document that exceeds them is invalid.
+/// valijson receives one LibraryTest (compiled_schema.h) at a time, and calls back for each subschema. Every subschema
+/// counts toward a StepBudget and a nesting limit, so these hold for any combination of `$ref`, `anyOf` and `oneOf`. A
+/// document that exceeds them is invalid.
 class Validator {
  public:
   static Result<Validator> create(CompiledSchema schema);

@@ -146,6 +146,74 @@ scenario(
   options,
 );
 
+scenario(
+  'check lists all problems of the rules, and warns about unchecked formats and stamps without authentication',
+  async (stage) => {
+    const directory = folder(stage);
+    const [file, configFile] = [join(directory, 'rules.json'), join(directory, 'node.json')];
+    const check = (/** @type {object[]} */ rules, access = {}) => {
+      writeFileSync(file, JSON.stringify({ rules }));
+      writeFileSync(configFile, JSON.stringify({ filter: ['schema'], schema: { file }, ...access }));
+      return run(['check', configFile]);
+    };
+    const broken = await check([
+      { ...chatRule, events: 1, schema: { maxlength: 1, items: { type: 'text' } } },
+      { stamp: 'user' },
+    ]);
+    assert.notEqual(broken.code, 0);
+    assert.deepEqual(broken.output.match(/(?<=rules\.json: \/rules\/)[^:]+/g), [
+      '0/events',
+      '0/schema/maxlength',
+      '0/schema/items/type',
+      '1/channels',
+    ]);
+
+    const unchecked = await check([{ channels: ['a'], schema: { format: 'emial' } }]);
+    assert.equal(unchecked.code, 0);
+    assert.match(unchecked.output, /rules\/0\/schema\/format: the format .*emial.* is not checked/);
+    const warning = /stamp needs an authenticated publisher/;
+    assert.doesNotMatch(unchecked.output, warning);
+    assert.match((await check([chatRule])).output, warning);
+    assert.match((await check([chatRule], { open: { publish: ['chat-*'] } })).output, warning);
+    const mixed = await check([chatRule], { auth: ['jwt', 'open'], jwt: { secret } });
+    assert.equal(mixed.code, 0);
+    assert.doesNotMatch(mixed.output, warning);
+  },
+  options,
+);
+
+scenario(
+  'a reload warns about an unchecked format',
+  async (stage) => {
+    const { node, file } = await guardedNode(stage, [chatRule]);
+    writeFileSync(file, JSON.stringify({ rules: [{ ...chatRule, schema: { format: 'emial' } }] }));
+    assert.match((await reload(node, () => {}))(), /schema-not-enforced/);
+  },
+  options,
+);
+
+scenario(
+  "a rule that allows all event names does not let a user imitate the node's own events",
+  async (stage) => {
+    const { node } = await guardedNode(stage, [
+      { ...chatRule, events: ['*'] },
+      { channels: ['crm'], stamp: 'user', events: ['*', 'clients'] },
+    ]);
+    const publish = (/** @type {string} */ event, user = 'ada', channel = 'chat-1') =>
+      call(node, 'POST', `/publish/${channel}`, {
+        body: JSON.stringify({ event, data: { text: 'hi' } }),
+        headers: { ...json, ...as(user) },
+      });
+    for (const name of ['clients', 'client-joined', 'client-left', 'sse-cluster-position', 'clientleft', 'g-ap']) {
+      assert.match(assertProblem(await publish(name), 400, 'event-rejected').detail, /reserved/);
+    }
+    assert.equal((await publish('typing')).status, 200);
+    assert.equal((await publish('clients', 'backend')).status, 200);
+    assert.equal((await publish('clients', 'ada', 'crm')).status, 200);
+  },
+  options,
+);
+
 /**
  * Returns a function that generates JSON objects with awkward spellings, a third of them damaged by a random edit.
  * @param {number} seed

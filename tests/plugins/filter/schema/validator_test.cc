@@ -100,22 +100,22 @@ TEST_CASE("a schema is rejected if any part of it would not be enforced") {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {R"({"properties":{"a":{"maxlength":1}}})", "/properties/a/maxlength: this keyword is unknown"},
       {R"({"$defs":{"unused":{"unevaluatedProperties":false}}})", "/$defs/unused/unevaluatedProperties: "},
-      {R"({"patternProperties":{}})", "/patternProperties: this keyword is not supported"},
-      {R"({"format":"email"})", "/format: expected date, date-time or uuid"},
-      {R"({"$schema":"http://json-schema.org/draft-04/schema#"})", "/$schema: expected draft-06"},
+      {R"({"patternProperties":{"[":{}}})", "/patternProperties/[: expected a regular expression"},
+      {R"({"format":1})", "/format: expected the name of a format"},
+      {R"({"$schema":"http://json-schema.org/draft-03/schema#"})", "/$schema: expected draft-04"},
+      {R"({"$dynamicRef":"#a"})", "/$dynamicRef: this keyword is unknown or not supported"},
       {R"({"$ref":"https://example.com/a.json"})", "/$ref: expected a reference within this schema"},
       {R"({"$ref":"#/$defs/missing"})", "/$ref: expected a reference to something that exists"},
-      {R"({"items":{"$id":"a"}})", "/items/$id: "},
+      {R"({"$ref":"a","$defs":{"x":{"$id":"a"},"y":{"$id":"a","type":"null"}}})",
+       "/$ref: expected an $id that only one"},
       {R"({"anyOf":[{"not":{"$ref":"#"}}]})", ": $ref forms a loop"},
-      {R"({"then":false})", ": expected if together with then or else"},
-      {R"({"items":true,"additionalItems":false})", "/additionalItems: this keyword has no effect"},
       {R"({"exclusiveMinimum":true})", "/exclusiveMinimum: expected a number"},
       {R"({"maxItems":"1"})", "/maxItems: expected a whole number"},
       {R"({"required":true})", "/required: expected an array"},
       {R"({"type":"any"})", "/type: expected null, boolean"},
       {R"({"multipleOf":0})", "/multipleOf: expected a number greater than 0"},
-      {R"({"pattern":"(?=a)b"})", "/pattern: expected a regular expression in RE2 syntax"},
-      {R"({"pattern":"^\\pL{1,20}$"})", "/pattern: the regular expression is too large"},
+      {R"({"pattern":"(a)\\1"})", "/pattern: expected a regular expression, got a backreference"},
+      {R"({"pattern":"^\\pL{1,200000}$"})", "/pattern: the regular expression is too large"},
       {R"({"required":["a\u0000"]})", ": expected a schema without the character U+0000"},
   };
   for (const auto& [schema, expected] : cases) {
@@ -126,14 +126,96 @@ TEST_CASE("a schema is rejected if any part of it would not be enforced") {
         "");
 }
 
-TEST_CASE("data that would take exponential time is rejected, also under not") {
-  const std::string twice = R"({"allOf":[{"items":{"$ref":"#/$defs/a"}},{"items":{"$ref":"#/$defs/a"}}]})";
-  const auto nested = repeatedText("[", 32) + repeatedText("]", 32);
-  for (const std::string root : {R"("$ref":"#/$defs/a")", R"("not":{"$ref":"#/$defs/a"})"})
-    CHECK(validated("{" + root + R"(,"$defs":{"a":)" + twice + "}}", nested).starts_with(": too complex"));
+TEST_CASE("parts of a schema that have no effect cause a warning") {
+  const auto compiled = compileSchema(Json::parse(R"({"then":false,"additionalItems":false,"max_digits":3,
+      "properties":{"a":{"format":"emial"},"b":{"format":"emial"},"c":{"format":"password"}}})"));
+  REQUIRE(compiled.ok());
+  const std::vector<std::string> expected = {
+      "/max_digits: this Pydantic constraint is not checked",
+      "/additionalItems: this keyword has no effect without an array in items",
+      "/then: this keyword has no effect without if",
+      R"(/properties/a/format: the format "emial" is not checked; use pattern to restrict the value)"};
+  CHECK(compiled->warnings == expected);
+}
+
+TEST_CASE("the keywords and references of Pydantic, Zod, TypeBox and OpenAPI are enforced") {
+  const std::string tree = R"({"$id":"T0","type":"array","items":{"$ref":"T0"}})";
+  checkKeywords({
+      {R"({"type":"integer","ge":1})", "1", "0", ": expected at least 1"},
+      {R"({"minimum":0,"exclusiveMinimum":true,"example":1,"xml":{}})", "1", "0", ": expected more than 0"},
+      {R"({"nullable":true,"allOf":[{"type":"string"}]})", "null", "1", ": expected type string"},
+      {R"({"$ref":"#/components/schemas/a%20b","components":{"schemas":{"a b":{"maxItems":1.0}}}})", "[1]", "[1,2]",
+       ": expected at most 1 item"},
+      {R"({"items":[)" + tree + "," + tree + "]}", "[[],[[]]]", "[[],[1]]", "/1/0: expected type array"},
+      {R"({"prefixItems":[{"const":0},{"const":1}],"items":{"const":2}})", "[0,1,2,2]", "[0,1,2,3]", "/3: expected 2"},
+      {R"({"prefixItems":[],"items":false})", "[]", "[1]", "/0: this field or item is not allowed"},
+      {R"({"patternProperties":{"^a":{"const":1}},"additionalProperties":false})", R"({"ab":1})", R"({"ab":2})",
+       "/ab: expected 1"},
+      {R"({"contains":{"const":1},"maxContains":2})", "[1,0,1]", "[1,1,1]",
+       ": expected 1 to 2 items that match the schema in contains"},
+      {R"({"format":"int32"})", "2147483647", "2147483648", ": expected a signed 32-bit integer"},
+      {R"({"format":"email"})", R"("a.b+c@example.com")", R"("a..b@example.com")", ": expected an email address"},
+      {R"({"format":"hostname"})", R"("example.com.")", R"("-a.com")", ": expected a host name"},
+      {R"({"format":"time"})", R"("12:00:00")", R"("24:00:00")", ": expected a time of day such as 12:00:00Z"},
+      {R"({"format":"duration"})", R"("-P1DT1.5S")", R"("P1DT")", ": expected a duration such as P1DT12H"},
+      {R"({"format":"byte"})", R"("YQ==")", R"("YQ=")", ": expected Base64"},
+      {R"({"format":"uuid4"})", R"("123e4567-e89b-42d3-a456-426614174000")",
+       R"("123e4567-e89b-12d3-a456-426614174000")", ": expected a UUID of version 4"},
+  });
+}
+
+TEST_CASE("rich text with a recursive union is accepted, whether or not a constant selects the branch") {
+  for (const char* selector : {"const", "pattern"}) {
+    Json schema;
+    for (const char* type : {"doc", "heading", "quote", "list", "item", "paragraph", "text"}) {
+      auto& fields = schema["oneOf"].emplace_back()["properties"];
+      fields["content"]["items"]["$ref"] = "#";
+      fields["type"][selector] = type;
+    }
+    const auto document = [](const std::string& last) {
+      return repeatedText(R"({"type":"list","content":[{"type":"item","content":[)", 7) +
+             repeatedText(R"({"type":"text"},)", 10'000) + last + repeatedText("]}]}", 7);
+    };
+    CHECK(validated(schema.dump(), document(R"({"type":"text"})")) == "");
+    CHECK(validated(schema.dump(), document(R"({"type":"script"})"))
+              .starts_with(repeatedText("/content/0", 13) + "/content/10000/type: expected"));
+  }
+}
+
+TEST_CASE("long arrays of values from a large enum or union are accepted") {
+  Json constants;
+  Json literals;
+  Json objects;
+  for (int i = 0; i < 1000; ++i) {
+    constants["items"]["enum"].push_back(i);
+    literals["items"]["anyOf"].emplace_back()["const"] = i;
+    auto& fields = objects["items"]["oneOf"].emplace_back()["properties"];
+    fields["api"]["const"] = 1;
+    fields["kind"]["const"] = i;
+  }
+  for (const auto& schema : {constants.dump(), literals.dump()}) {
+    CHECK(validated(schema, "[" + repeatedText("999,", 1000) + "0]") == "");
+    CHECK(validated(schema, "[999,1000]").starts_with("/1: expected"));
+  }
+  CHECK(validated(objects.dump(), "[" + repeatedText(R"({"kind":999},)", 1000) + R"({"kind":0}])") == "");
+}
+
+TEST_CASE("references that reach the same data in many ways do not take exponential time") {
+  const std::string twice = R"({"allOf":[{"items":{"$ref":"#"}},{"items":{"$ref":"#"}}]})";
+  CHECK(validated(twice, repeatedText("[", 32) + repeatedText("]", 32)) == "");
   const std::string failing = R"({"type":"array","items":{"$ref":"#"}})";
   CHECK(validated(R"({"oneOf":[)" + failing + "," + failing + "]}", repeatedText("[", 32) + "1" + repeatedText("]", 32))
-            .starts_with(": too complex"));
+            .starts_with(repeatedText("/0", 32) + ": expected"));
+}
+
+TEST_CASE("data that would take exponential time is rejected, also under not") {
+  Json definitions = {{"40", true}};
+  for (int i = 0; i < 40; ++i) {
+    const Json next = {{"$ref", "#/$defs/" + std::to_string(i + 1)}};
+    definitions[std::to_string(i)]["allOf"] = Json::array({next, next});
+  }
+  for (const std::string root : {R"("$ref":"#/$defs/0")", R"("not":{"$ref":"#/$defs/0"})"})
+    CHECK(validated("{" + root + R"(,"$defs":)" + definitions.dump() + "}", "1").starts_with(": too complex"));
 }
 
 TEST_CASE("the nesting of data and of references is limited") {

@@ -1,0 +1,55 @@
+#include "filter/schema/regex.h"
+
+#include <array>
+#include <doctest/doctest.h>
+#include <string>
+#include <vector>
+
+namespace {
+
+bool regexFinds(const std::string& pattern, const std::string& text) {
+  const auto test = sse::schema::compileRegex(pattern);
+  REQUIRE(test.ok());
+  sse::schema::StepBudget budget(100 + 4 * text.size());
+  return (*test)(text, budget);
+}
+
+}  // namespace
+
+TEST_CASE("patterns that RE2 cannot compile match as in JavaScript") {
+  // A pattern, a string that matches, and one that does not.
+  const std::vector<std::array<std::string, 3>> cases = {
+      {R"(^(?!^[-+.]*$)[+-]?0*\d*\.?\d*$)", "-1.5", "-."},
+      {R"(^(?=.*[A-Z])(?=.*\d).{4,}$)", "é1éA", "é1éa"},
+      {R"(^[A-Z]{2}(?!00|01|99)\d{2})", "DE89", "DE99"},
+      {R"((?<=ab)c(?<!xabc))", "yabc", "xabc"},
+      {R"(^(?:(?!a(?=bc)).)*?$)", "abd", "dabc"},
+      {R"(\b(?=a)a\B)", "é ab", "bab a"},
+      {R"(^[\p{L} ]{1,30}$)", "Zoë 李", std::string(31, 'a')},
+      {R"(^[\p{Extended_Pictographic}\p{Emoji_Component}]+$)", "👍🏽", "👍a"},
+      {R"(^\P{ASCII}\p{Script=Greek}\p{Letter}$)", "éαb", "eαb"},
+      {R"(^[\u00e0-\u00ff]\u{1F600}\uD83D\uDE00\cJ$)", "é😀😀\n", "e😀😀\n"},
+      {R"(^(?<name>[\w-.]+)[^]\/$)", "a-.\n/", "a,.\n/"},
+      {"^.{1,2000}$", std::string(2000, 'a'), std::string(2001, 'a')},
+  };
+  for (const auto& each : cases) {
+    CAPTURE(each[0]);
+    CHECK(regexFinds(each[0], each[1]));
+    CHECK(!regexFinds(each[0], each[2]));
+  }
+}
+
+TEST_CASE("lookaround takes linear time, and counts toward the step limit") {
+  const std::string letters(160'000, 'a');
+  CHECK(!regexFinds("^((?=(a+)+!)a*)*$", letters + "!"));
+  CHECK_THROWS_AS(regexFinds("(?=a)a{5000}b", letters), sse::schema::TooComplex);
+}
+
+TEST_CASE("malformed and oversized patterns are rejected") {
+  for (const char* pattern :
+       {"(", ")", "[a", "[a-", "[z-a]", "\\", "*", "a**", "a{2,1}", "\\q", "\\u12", "\\p{Nothing}", "(?i)(?=a)",
+        "(?<a>.)\\k<a>", "((){9999}){9999}", "(?=a)a{99999999999999999999}"}) {
+    CHECK_MESSAGE(!sse::schema::compileRegex(pattern).ok(), std::string(pattern));
+  }
+  CHECK(!sse::schema::compileRegex(std::string(10'000, '(')).ok());
+}
