@@ -160,6 +160,9 @@ ChangeHandler::Step ChangeHandler::inspect(const Request& request, const Shared&
   const std::string_view name = channel;
   const Access access{change.rights.back(), {&name, 1}};
   change.rights.pop_back();
+  if (access.action == Action::Admin && request.head.method == http::Method::Delete) {
+    AuditLog(*parts_.node.log, parts_.node.trusted_proxies).watch(AuditAction::DeleteChannel, request, channel);
+  }
   auto authorized = [this, task, action = access.action, change = std::move(change)](const Request& asked,
                                                                                      const Decision& decision) mutable {
     if (action == Action::Admin && asked.head.method == http::Method::Delete) {
