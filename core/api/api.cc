@@ -32,7 +32,7 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
       views_(*node.journal, waiting_, loop),
       starts_(*node.journal, *node.others, node.publishing->log, *node.counters, loop),
       subscribes_({errors_, authorizer_, waiting_, stream_admission_, views_, starts_, streamer, *node.presence,
-                   node.journal->listing(), appender_, *node.counters, loop}),
+                   node.journal->listing(), appender_, *node.counters, loop, node.trusted_proxies}),
       page_maker_({node.pages, node.admin_pages, node.offload, node.counters->pages_refused, waiting_, loop}),
       pages_({authorizer_, page_maker_, node.journal->listing(), node.loops, node.render.metrics,
               node.render.status_parts, *node.peers.counts, *node.presence, node.refusals, appender_}),

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "channel/entry.h"
+#include "channel/requester.h"
 
 namespace sse::channel {
 
@@ -19,6 +20,7 @@ class OlderEvents {
     std::vector<std::string> channels;  ///< broadcasts are always included
     std::uint64_t after = 0;            ///< the stream's current position
     std::uint64_t until = 0;            ///< the journal has everything after this position
+    Requester requester = {};
   };
   struct Page {
     std::vector<channel::EntryRef> entries = {};  ///< in the order of positions

@@ -59,6 +59,14 @@ NodeInfo infoOf(const config::Values& values, const std::string& version) {
   return info;
 }
 
+web::Delays delaysOf(const replica::OrderedLog* log, const config::Values& values, Metrics& metrics) {
+  if (log != nullptr)
+    return {log->lag().lagMs(), log->lag().roundTripMs(), log->appends().latencyMs(), log->queuedReads()};
+  if (values.string("transport") != "relay") return {};
+  // The relay has created this gauge at startup, and sets it in milliseconds.
+  return {.lag_ms = metrics.gauge("sse_relay_receive_lag_seconds", "").value()};
+}
+
 }  // namespace
 
 Node::Node(Parts parts)
@@ -179,7 +187,8 @@ StatusReport::Parts Node::statusParts() {
             const auto& journal = replica_.journal();
             if (!journal.names().followsLog()) return std::nullopt;
             return journal.names().nameOf(journal.head());
-          }};
+          },
+          .delays = [this] { return delaysOf(replica_.log(), parts_.values, parts_.metrics); }};
 }
 
 Drain::Parts Node::drainParts() {
@@ -498,6 +507,7 @@ void Node::warnIfOpen() {
 void Node::tick() {
   ticker_ = control_.loop().after(kTick, [this] { tick(); });
   replica_.tick();
+  if (replica_.log() != nullptr) replica_.log()->measureLag();
   if (api_.shared().state.load() != publish::NodeState::Starting) presence_sync_.first_lists.reset();
   if (replica_.log() == nullptr && keepChannels(parts_.plugins.protocols())) notePeers();
   ports_.countConnections();

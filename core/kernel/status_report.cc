@@ -48,6 +48,7 @@ std::string StatusReport::json() const {
   facts.published = parts_.published.value();
   facts.delivered = parts_.delivered.value();
   if (parts_.log) facts.log = parts_.log();
+  if (parts_.delays) facts.delays = parts_.delays();
   return web::statusJson(facts);
 }
 

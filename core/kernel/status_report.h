@@ -15,6 +15,7 @@
 #include "sse/host.h"
 #include "sse/loop.h"
 #include "sse/metrics.h"
+#include "web/status_document.h"
 
 namespace sse::kernel {
 
@@ -31,6 +32,7 @@ class StatusReport {
     const Counter& delivered;
     Metrics& metrics;
     std::function<std::optional<Identity>()> log = {};  ///< returns the newest ID read from the event log, if any
+    std::function<web::Delays()> delays = {};
   };
 
   explicit StatusReport(Parts parts)

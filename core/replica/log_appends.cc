@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "base/clock.h"
+
 namespace sse::replica {
 namespace {
 
@@ -29,6 +31,7 @@ LogAppends::LogAppends(Bus& bus, Loop& control, Metrics& metrics)
           metrics.counter("sse_log_refused_total", "publishes rejected because too many were waiting to be stored")),
       failed_(metrics.counter("sse_log_failed_total", "publishes that the transport failed to store")),
       late_(metrics.counter("sse_log_unanswered_total", "publishes that the transport did not confirm in time")),
+      durations_(metrics.histogram("sse_log_write_seconds", "time that publishes waited for storage")),
       subscription_(bus.subscribe<EventsTaken>([this](const EventsTaken& message) { onTaken(message); })) {}
 
 void LogAppends::append(std::vector<publish::EventLog::Append> appends) {
@@ -65,7 +68,7 @@ void LogAppends::offer(const std::shared_ptr<Batch>& batch) {
   }
   rejectExpired(*batch);
   if (batch->open == 0) return batch->done(std::move(batch->submissions));
-  batch->until = control_.now() + kTimeout;
+  batch->offered_at = control_.now();
   bytes_ += batch->bytes;
   EventsOffered message;
   message.first = last_ticket_ + 1;
@@ -127,6 +130,9 @@ void LogAppends::settle(const EventsTaken::Outcome& outcome) {
 
 void LogAppends::finish(Batch& batch) {
   bytes_ -= batch.bytes;
+  const auto took_us = base::microseconds(control_.now()) - base::microseconds(batch.offered_at);
+  durations_.observe(static_cast<std::uint64_t>(took_us));
+  latency_ms_.store(took_us / 1000, std::memory_order_relaxed);
   // Copy the submissions instead of moving them. The transport may still hold views into their entries, so the batch
   // must keep the entries alive.
   batch.done(batch.submissions);
@@ -139,7 +145,7 @@ void LogAppends::expire() {
 
 /// Tickets grow with time, so the first ones are the oldest.
 void LogAppends::failDue(Clock::time_point now, const Error& error) {
-  while (!open_.empty() && open_.begin()->second.batch->until <= now) {
+  while (!open_.empty() && open_.begin()->second.batch->offered_at + kTimeout <= now) {
     late_.add();
     settle({.ticket = open_.begin()->first, .problem = error});
   }

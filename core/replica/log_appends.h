@@ -1,10 +1,12 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "publish/event_log.h"
@@ -33,6 +35,11 @@ class LogAppends {
   /// Calls `done` as soon as no publish is in flight. After `limit`, fails those that still are with Code::Unavailable.
   /// Only one call may be pending at a time. [control]
   void flush(Duration limit, std::function<void()> done);
+  /// Returns how long the most recent publish waited for storage, or nullopt before the first one. [any]
+  [[nodiscard]] std::optional<std::int64_t> latencyMs() const {
+    const auto latency = latency_ms_.load(std::memory_order_relaxed);
+    return latency < 0 ? std::nullopt : std::optional(latency);
+  }
 
  private:
   struct Batch {
@@ -40,7 +47,7 @@ class LogAppends {
     Done done;
     std::size_t open = 0;
     std::size_t bytes = 0;
-    Clock::time_point until;
+    Clock::time_point offered_at;
   };
   struct Pending {
     std::shared_ptr<Batch> batch;
@@ -62,6 +69,8 @@ class LogAppends {
   Counter& refused_;
   Counter& failed_;
   Counter& late_;
+  Histogram& durations_;
+  std::atomic<std::int64_t> latency_ms_{-1};
   std::uint64_t last_ticket_ = 0;
   std::map<std::uint64_t, Pending> open_;  ///< submissions in flight, by ticket (a sequential request ID)
   std::size_t bytes_ = 0;

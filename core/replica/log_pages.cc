@@ -6,6 +6,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/clock.h"
 #include "channel/entry.h"
 #include "channel/patterns/selection.h"
 #include "sse/channel_pattern.h"
@@ -47,7 +48,10 @@ LogPages::LogPages(const channel::PositionNames& names, Bus& bus, Loop& control,
       bus_(bus),
       control_(control),
       pages_(metrics.counter("sse_log_pages_total", "reads of the event log")),
-      failed_(metrics.counter("sse_log_pages_failed_total", "failed reads of the event log")) {
+      failed_(metrics.counter("sse_log_pages_failed_total", "failed reads of the event log")),
+      durations_(metrics.histogram("sse_log_read_seconds",
+                                   "duration of reads of the event log, excluding the time in the queue")),
+      queue_("reads", {kMaxInFlight, kMaxQueued}, control, metrics) {
   subscriptions_.push_back(bus.subscribe<OlderEventsRead>([this](const OlderEventsRead& message) { onPage(message); }));
   subscriptions_.push_back(bus.subscribe<LogChanged>([this](const LogChanged&) { searches_.clear(); }));
   subscriptions_.push_back(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { noteDeletions(message); }));
@@ -60,6 +64,11 @@ void LogPages::noteDeletions(const PeerEvents& message) {
     searches_.clear();
     if (!in_flight_.empty()) deletions_.push_back({std::string(event.channel), event.id.number, last_ticket_});
   }
+}
+
+void LogPages::forgetDeletions() {
+  const auto oldest_ticket = in_flight_.empty() ? UINT64_MAX : in_flight_.begin()->first;
+  while (!deletions_.empty() && deletions_.front().last_ticket < oldest_ticket) deletions_.pop_front();
 }
 
 bool LogPages::hasDeletedEvents(const OlderEventsRead& page) const {
@@ -81,12 +90,13 @@ bool LogPages::hasDeletedEvents(const OlderEventsRead& page) const {
 }
 
 void LogPages::beforeLast(std::vector<std::string> channels, std::size_t count, std::uint64_t head,
-                          std::function<void(std::optional<std::uint64_t> position)> done) {
+                          std::function<void(std::optional<std::uint64_t> position)> done,
+                          channel::Requester requester) {
   const auto base = names_.base();
   auto first = [done = std::move(done)](const Page& page) {
     done(page.failed ? std::nullopt : std::optional(page.upto));
   };
-  add({{std::move(channels), base, head}, {std::move(first)}, count});
+  add({{std::move(channels), base, head, std::move(requester)}, {std::move(first)}, count});
 }
 
 /// The log returns the number before its newest event, so 0 means either one event or none. The difference matters only
@@ -98,7 +108,23 @@ void LogPages::newest(std::uint64_t head, std::function<void(std::optional<std::
     if (head > names_.base()) return done(head);
     reaches(head + 1, [head, done](bool reached) { done(reached ? head + 1 : head); });
   };
-  add({{{std::string(kEveryChannel)}, head, kNever}, {std::move(report)}, 1, kCatchUpTimeout});
+  add({.wanted = {{std::string(kEveryChannel)}, head, kNever},
+       .done = {std::move(report)},
+       .last = 1,
+       .timeout = kCatchUpTimeout,
+       .priority = Priority::Urgent});
+}
+
+void LogPages::probe(std::uint64_t head, std::function<void(std::optional<std::uint64_t> position)> done) {
+  auto report = [this, head, done = std::move(done)](const Page& page) {
+    if (page.failed) return done(std::nullopt);
+    done(page.upto > names_.base() ? page.upto + 1 : head);
+  };
+  add({.wanted = {{std::string(kEveryChannel)}, head, kNever},
+       .done = {std::move(report)},
+       .last = 1,
+       .counted = false,
+       .priority = Priority::Urgent});
 }
 
 void LogPages::begins(std::uint64_t known, std::uint64_t head, std::function<void(std::uint64_t position)> done) {
@@ -108,23 +134,26 @@ void LogPages::begins(std::uint64_t known, std::uint64_t head, std::function<voi
   add({.wanted = {{kEmptyChannel}, known, head}, .done = {std::move(report)}, .counted = false});
 }
 
-void LogPages::keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done) {
+void LogPages::keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done,
+                          channel::Requester requester) {
   auto report = [position, done = std::move(done)](const Page& page) {
     done(page.failed ? std::nullopt : std::optional(page.lost <= position));
   };
-  add({.wanted = {{kEmptyChannel}, position, position + 1}, .done = {std::move(report)}, .timeout = kCatchUpTimeout});
+  add({.wanted = {{kEmptyChannel}, position, position + 1, std::move(requester)},
+       .done = {std::move(report)},
+       .timeout = kCatchUpTimeout});
 }
 
-void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)> done) {
+void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)> done, channel::Requester requester) {
   if (position >= kNever) return done(false);
-  auto on_page = [this, position, done = std::move(done)](const Page& page) {
+  auto on_page = [this, position, requester, done = std::move(done)](const Page& page) {
     if (page.failed || !page.entries.empty()) return done(true);
     if (page.upto >= kNever) return done(false);
     // The page may be empty only because its events were deleted, so compare `position` with the log's newest event.
     auto on_end = [position, done](const Page& end) { done(end.failed || end.upto + 1 >= position); };
-    add({{{std::string(kEveryChannel)}, names_.base(), kNever}, {std::move(on_end)}, 1, kShortTimeout});
+    add({{{std::string(kEveryChannel)}, names_.base(), kNever, requester}, {std::move(on_end)}, 1, kShortTimeout});
   };
-  add({.wanted = {{std::string(kEveryChannel)}, position - 1, kNever},
+  add({.wanted = {{std::string(kEveryChannel)}, position - 1, kNever, std::move(requester)},
        .done = {std::move(on_page)},
        .timeout = kShortTimeout,
        .unfiltered = true});
@@ -133,14 +162,27 @@ void LogPages::reaches(std::uint64_t position, std::function<void(bool reaches)>
 void LogPages::add(Request request) {
   const auto kept = std::make_shared<Request>(std::move(request));
   control_.post([this, kept] {
-    kept->added = control_.now();
-    if (!share(*kept)) waiting_.push_back(std::move(*kept));
-    sendWaiting();
+    if (!share(*kept)) enqueue(kept);
   });
 }
 
+/// Queued reads are not shared, because one user would then have to wait for another's turn.
+void LogPages::enqueue(const std::shared_ptr<Request>& request) {
+  const auto start = [this, request](const FairQueue::Key& lane) {
+    if (share(*request)) return false;
+    request->lane = lane;
+    send(std::move(*request));
+    return true;
+  };
+  const auto drop = [this, request] {
+    if (request->counted && !request->wanted.requester.hasLeft()) failed_.add();
+    request->done.front()({.failed = true});
+  };
+  queue_.add({request->wanted.requester, request->max_wait.value_or(request->timeout), start, drop, request->priority});
+}
+
 bool LogPages::share(Request& request) {
-  const auto& [channels, after, until] = request.wanted;
+  const auto& [channels, after, until, requester] = request.wanted;
   if (request.last > 0 || request.unfiltered || !isSearch(channels)) return false;
   for (const auto& [found_in, found_after, found, bytes] : searches_) {
     if (found_in != channels || after < found_after || after >= found.upto) continue;
@@ -152,12 +194,11 @@ bool LogPages::share(Request& request) {
   }
   const auto join = [&](Request& other) {
     const bool same = other.last == 0 && !other.unfiltered && other.wanted.after == after;
-    if (!same || other.wanted.channels != channels) return false;
+    if (!same || other.wanted.channels != channels || other.done.size() >= kMaxSharing) return false;
     other.done.push_back(std::move(request.done.front()));
     return true;
   };
-  return std::ranges::any_of(waiting_, join) ||
-         std::ranges::any_of(in_flight_, [&](auto& sent) { return join(sent.second); });
+  return std::ranges::any_of(in_flight_, [&](auto& sent) { return join(sent.second); });
 }
 
 void LogPages::remember(const Wanted& wanted, const Page& page) {
@@ -181,26 +222,15 @@ void LogPages::remember(const Wanted& wanted, const Page& page) {
   forget_ = control_.after(kSearchLifetime, [this] { searches_.clear(); });
 }
 
-void LogPages::sendWaiting() {
-  const auto oldest_ticket = in_flight_.empty() ? UINT64_MAX : in_flight_.begin()->first;
-  while (!deletions_.empty() && deletions_.front().last_ticket < oldest_ticket) deletions_.pop_front();
-  while (!waiting_.empty() && in_flight_.size() < kMaxInFlight) {
-    auto next = std::move(waiting_.front());
-    waiting_.pop_front();
-    // A read with a short timeout also fails if it has spent that long in the queue, because an HTTP request may be
-    // waiting for it. Reads for open streams use kTimeout, and can wait for their turn.
-    if (next.timeout < kTimeout && control_.now() - next.added >= next.timeout) {
-      failed_.add();
-      for (const auto& done : next.done) done({.failed = true});
-      continue;
-    }
-    const auto ticket = ++last_ticket_;
-    auto& request = in_flight_[ticket] = std::move(next);
-    request.timer = control_.after(request.timeout, [this, ticket] { complete(ticket, {.failed = true}); });
-    const auto after = names_.nameOf(request.wanted.after).number;
-    const auto until = names_.nameOf(request.wanted.until).number;
-    bus_.publish(OlderEventsWanted{ticket, withoutPatterns(request.wanted.channels), after, until, request.last});
-  }
+void LogPages::send(Request request) {
+  const auto ticket = ++last_ticket_;
+  auto& sent = in_flight_[ticket] = std::move(request);
+  sent.sent_at = control_.now();
+  sent.timer = control_.after(sent.timeout, [this, ticket] { complete(ticket, {.failed = true}); });
+  forgetDeletions();
+  const auto after = names_.nameOf(sent.wanted.after).number;
+  const auto until = names_.nameOf(sent.wanted.until).number;
+  bus_.publish(OlderEventsWanted{ticket, withoutPatterns(sent.wanted.channels), after, until, sent.last});
 }
 
 /// The read fails if the log was replaced after the request, because the old log's numbers no longer map to positions.
@@ -209,8 +239,7 @@ void LogPages::onPage(const OlderEventsRead& message) {
   if (sent == in_flight_.end()) return;
   if (hasDeletedEvents(message)) {
     sent->second.timer.cancel();
-    waiting_.push_front(std::move(in_flight_.extract(sent).mapped()));
-    return sendWaiting();
+    return send(std::move(in_flight_.extract(sent).mapped()));
   }
   const auto& request = sent->second;
   Page page;
@@ -242,9 +271,12 @@ void LogPages::onPage(const OlderEventsRead& message) {
 void LogPages::complete(std::uint64_t ticket, const Page& page) {
   const auto request = in_flight_.extract(ticket);
   if (!request) return;
+  const auto took_us = base::microseconds(control_.now()) - base::microseconds(request.mapped().sent_at);
+  durations_.observe(static_cast<std::uint64_t>(took_us));
   if (request.mapped().counted) (page.failed ? failed_ : pages_).add();
   for (const auto& done : request.mapped().done) done(page);
-  sendWaiting();
+  forgetDeletions();
+  queue_.release(request.mapped().lane);
 }
 
 }  // namespace sse::replica

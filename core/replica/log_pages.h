@@ -14,6 +14,7 @@
 
 #include "channel/older_events.h"
 #include "channel/position_names.h"
+#include "replica/fair_queue.h"
 #include "sse/bus.h"
 #include "sse/loop.h"
 #include "sse/messages.h"
@@ -31,12 +32,20 @@ namespace sse::replica {
 ///
 /// Transports leave out the events of deleted channels. If a channel is deleted while a page with its events is in
 /// flight, the page is requested again.
+///
+/// A read may wait for its timeout in the queue, and then for the same time again at the transport. With one deadline
+/// for both, an overloaded node would send each read just before it expires, and none would succeed.
 class LogPages {
  public:
   using Wanted = channel::OlderEvents::Wanted;
   using Page = channel::OlderEvents::Page;
   /// Maximum number of page requests in flight. Further requests are queued.
   static constexpr std::size_t kMaxInFlight = 64;
+  /// Maximum number of queued reads. A stream has at most one.
+  static constexpr std::size_t kMaxQueued = 200'000;
+  /// An open stream may wait longer in the queue than an unanswered request, because it receives heartbeats.
+  static constexpr Duration kMaxStreamWait{60'000};
+  static constexpr std::size_t kMaxSharing = 4'096;  ///< maximum number of streams that share one page request
   static constexpr Duration kTimeout{15'000};
   static constexpr Duration kShortTimeout{1'000};    ///< timeout when the stream can start without the result
   static constexpr Duration kCatchUpTimeout{5'000};  ///< timeout for `newest`, and when a request waits for a page
@@ -50,41 +59,60 @@ class LogPages {
   LogPages(const channel::PositionNames& names, Bus& bus, Loop& control, Metrics& metrics);
 
   /// Reads one page of the channels and range in `wanted`. Calls `done` on the control thread, with a failed page if
-  /// the transport does not respond within `timeout`. [any]
-  void read(Wanted wanted, std::function<void(Page)> done, Duration timeout = kTimeout) {
-    add({std::move(wanted), {std::move(done)}, 0, timeout});
+  /// the read is dropped from the queue or the transport does not respond in time. [any]
+  void read(Wanted wanted, std::function<void(Page)> done) {
+    add({.wanted = std::move(wanted), .done = {std::move(done)}, .max_wait = kMaxStreamWait});
+  }
+  /// Like `read`, but for a recovery, which the requests of several users may be waiting for. [any]
+  void readForRecovery(Wanted wanted, std::function<void(Page)> done) {
+    add({.wanted = std::move(wanted),
+         .done = {std::move(done)},
+         .timeout = kCatchUpTimeout,
+         .priority = Priority::Shared});
   }
   /// Like `read`, but reads a page of everything in the log between two positions, including deletions and lost
   /// ranges. [any]
   void readAll(std::uint64_t after, std::uint64_t until, std::function<void(const Page&)> done) {
-    add({.wanted = {{std::string(kEveryChannel)}, after, until}, .done = {std::move(done)}, .unfiltered = true});
+    add({.wanted = {{std::string(kEveryChannel)}, after, until},
+         .done = {std::move(done)},
+         .unfiltered = true,
+         .max_wait = kMaxStreamWait});
   }
   /// Reports the position just before the last `count` events of `channels`, or nullopt if the log cannot be queried.
   /// `head` is the journal's newest position. [any]
   void beforeLast(std::vector<std::string> channels, std::size_t count, std::uint64_t head,
-                  std::function<void(std::optional<std::uint64_t> position)> done);
+                  std::function<void(std::optional<std::uint64_t> position)> done, channel::Requester requester);
   /// Reports the position of the log's newest event, or a position up to `head` if the log has nothing after `head`.
   /// Reports nullopt if the log cannot be queried now. The cost does not depend on how far the journal lags, because
   /// the events in between are not read. [any]
   void newest(std::uint64_t head, std::function<void(std::optional<std::uint64_t> position)> done);
+  /// Like `newest`, but for monitoring: it always takes one query, and may overlook the first event of a new log. [any]
+  void probe(std::uint64_t head, std::function<void(std::optional<std::uint64_t> position)> done);
   /// Reports the position up to which the log has evicted its events, which is at least `known` and at most `head`.
   /// Reports `known` if the log cannot be queried now. [any]
   void begins(std::uint64_t known, std::uint64_t head, std::function<void(std::uint64_t position)> done);
   /// Reports whether the log has events at or after `position`. Also reports true if it cannot be queried now. [any]
-  void reaches(std::uint64_t position, std::function<void(bool reaches)> done);
+  void reaches(std::uint64_t position, std::function<void(bool reaches)> done, channel::Requester requester = {});
   /// Reports whether the log still has every event after `position`, or nullopt if it cannot be queried now. [any]
-  void keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done);
+  void keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done,
+                  channel::Requester requester);
+  /// Returns the number of reads that are waiting for their turn. [any]
+  [[nodiscard]] std::int64_t queued() const { return queue_.length(); }
 
  private:
   using Done = std::function<void(const Page&)>;
+  using Priority = FairQueue::Priority;
   struct Request {
     Wanted wanted;  ///< as requested; if it has patterns, all channels are read from the transport
     std::vector<Done> done;
     std::size_t last = 0;  ///< if above 0, read no events, but find the position before the last `last` events
     Duration timeout = kTimeout;
-    bool unfiltered = false;  ///< include events that a pattern subscription would not receive
-    bool counted = true;      ///< include this request in the page metrics
-    Clock::time_point added = {};
+    bool unfiltered = false;                ///< include events that a pattern subscription would not receive
+    bool counted = true;                    ///< include this request in the page metrics
+    std::optional<Duration> max_wait = {};  ///< in the queue; by default `timeout`
+    Priority priority = Priority::Normal;
+    FairQueue::Key lane = {};
+    Clock::time_point sent_at = {};
     Registration timer = {};
   };
   /// The cached result of scanning the log for `channels`, from position `after` (exclusive) to `found.upto`.
@@ -103,13 +131,16 @@ class LogPages {
   };
 
   void noteDeletions(const PeerEvents& message);
+  /// Removes the deletions that no request in flight precedes.
+  void forgetDeletions();
   [[nodiscard]] bool hasDeletedEvents(const OlderEventsRead& page) const;
   void add(Request request);
-  /// Returns true if a cached scan or another pending request serves `request`, so that the transport need not be
+  void enqueue(const std::shared_ptr<Request>& request);
+  /// Returns true if a cached scan or a request in flight serves `request`, so that the transport need not be
   /// queried for it.
   bool share(Request& request);
   void remember(const Wanted& wanted, const Page& page);
-  void sendWaiting();
+  void send(Request request);
   void onPage(const OlderEventsRead& message);
   void complete(std::uint64_t ticket, const Page& page);
 
@@ -118,8 +149,9 @@ class LogPages {
   Loop& control_;
   Counter& pages_;
   Counter& failed_;
+  Histogram& durations_;
   std::uint64_t last_ticket_ = 0;
-  std::deque<Request> waiting_;
+  FairQueue queue_;
   std::map<std::uint64_t, Request> in_flight_;  ///< by ticket (a sequential request ID)
   std::list<Search> searches_;                  ///< newest first
   std::deque<Deletion> deletions_;              ///< oldest first; each is kept for at most kTimeout

@@ -22,7 +22,8 @@ OrderedLog::OrderedLog(Parts parts)
       appends_(parts_.bus, parts_.control, parts_.metrics),
       pages_(parts_.journal.names(), parts_.bus, parts_.control, parts_.metrics),
       catch_ups_(parts_.journal, pages_, parts_.bus, parts_.control),
-      run_recovery_(parts_.journal, pages_, parts_.bus, parts_.control),
+      lag_(parts_.journal, pages_, parts_.bus, parts_.control, parts_.metrics),
+      run_recovery_(parts_.journal, pages_, parts_.bus, parts_.control, parts_.metrics),
       run_evictions_(parts_.journal, pages_, parts_.bus, parts_.control, parts_.log, parts_.metrics),
       resumes_ahead_(parts_.journal, pages_, parts_.bus, parts_.control, parts_.metrics),
       on_changed_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { onLogChanged(message); })) {
@@ -43,16 +44,20 @@ void OrderedLog::flush(Duration limit, std::function<void()> done) {
   });
 }
 
-void OrderedLog::recover(std::vector<std::string> channels, std::function<void(bool known)> done) {
-  parts_.control.post([this, channels = std::move(channels), done = std::move(done)] {
-    const auto open = std::make_shared<std::size_t>(channels.size());
-    for (const auto& channel : channels) {
-      run_recovery_.add(channel, [open, done](bool known) {
-        if (*open == 0) return;
-        *open = known ? *open - 1 : 0;
-        if (*open == 0) done(known);
-      });
-    }
+void OrderedLog::recover(std::vector<std::string> channels, std::function<void(bool known)> done,
+                         channel::Requester requester) {
+  struct Progress {
+    std::size_t open;
+    std::function<void(bool known)> done;
+  };
+  const auto progress = std::make_shared<Progress>(Progress{channels.size(), std::move(done)});
+  const auto on_recovered = [progress](bool known) {
+    if (progress->open == 0) return;
+    progress->open = known ? progress->open - 1 : 0;
+    if (progress->open == 0) progress->done(known);
+  };
+  parts_.control.post([this, on_recovered, channels = std::move(channels), requester = std::move(requester)] {
+    for (const auto& channel : channels) run_recovery_.add(channel, on_recovered, requester);
   });
 }
 

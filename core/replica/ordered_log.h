@@ -14,6 +14,7 @@
 #include "replica/catch_ups.h"
 #include "replica/log_appends.h"
 #include "replica/log_availability.h"
+#include "replica/log_lag.h"
 #include "replica/log_pages.h"
 #include "replica/resumes_ahead.h"
 #include "replica/run_eviction_monitor.h"
@@ -48,16 +49,20 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
 
   void append(std::vector<Append> appends) override { appends_.append(std::move(appends)); }
   void beforeLast(std::vector<std::string> channels, std::size_t count,
-                  std::function<void(std::optional<std::uint64_t> position)> done) override {
-    pages_.beforeLast(std::move(channels), count, parts_.journal.head(), std::move(done));
+                  std::function<void(std::optional<std::uint64_t> position)> done,
+                  channel::Requester requester = {}) override {
+    pages_.beforeLast(std::move(channels), count, parts_.journal.head(), std::move(done), std::move(requester));
   }
-  void reaches(std::uint64_t position, std::function<void(bool reaches)> done) override {
-    resumes_ahead_.check(position, std::move(done));
+  void reaches(std::uint64_t position, std::function<void(bool reaches)> done,
+               channel::Requester requester = {}) override {
+    resumes_ahead_.check(position, std::move(done), std::move(requester));
   }
-  void keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done) override {
-    pages_.keepsAfter(position, std::move(done));
+  void keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done,
+                  channel::Requester requester = {}) override {
+    pages_.keepsAfter(position, std::move(done), std::move(requester));
   }
-  void recover(std::vector<std::string> channels, std::function<void(bool known)> done) override;
+  void recover(std::vector<std::string> channels, std::function<void(bool known)> done,
+               channel::Requester requester = {}) override;
   void catchUp(std::function<void(bool current)> done) override;
   void read(Wanted wanted, std::function<void(Page)> done) override;
 
@@ -65,6 +70,14 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   /// Gives up after `limit`, unless saving the values is still making progress. Publishes that are still pending then,
   /// or after a second if the log is unavailable, fail with Code::Unavailable. [control]
   void flush(Duration limit, std::function<void()> done);
+  /// Keeps `lag` up to date. Call it several times per second. A node that has the log to itself cannot lag. [control]
+  void measureLag() {
+    if (filled_ && !parts_.alone) lag_.tick(availability_.isUp());
+  }
+  [[nodiscard]] const LogLag& lag() const { return lag_; }
+  [[nodiscard]] const LogAppends& appends() const { return appends_; }
+  /// Returns the number of reads and recoveries that are waiting for their turn. [any]
+  [[nodiscard]] std::int64_t queuedReads() const { return pages_.queued() + run_recovery_.queued(); }
   [[nodiscard]] LogPages& pages() { return pages_; }
   [[nodiscard]] ResumesAhead& resumesAhead() { return resumes_ahead_; }
   /// Returns false until the journal has read the log's newest events at startup and the first attempt to load the
@@ -79,6 +92,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   LogAppends appends_;
   LogPages pages_;
   CatchUps catch_ups_;
+  LogLag lag_;
   RunRecovery run_recovery_;
   RunEvictionMonitor run_evictions_;
   ResumesAhead resumes_ahead_;

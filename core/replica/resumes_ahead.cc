@@ -27,15 +27,16 @@ ResumesAhead::ResumesAhead(channel::Journal& journal, LogPages& pages, Bus& bus,
                                    "resumes that received a gap because their ID was too far ahead")),
       on_skipped_(bus.subscribe<LogRangesSkipped>([this](const LogRangesSkipped& message) { onSkipped(message); })) {}
 
-void ResumesAhead::check(std::uint64_t position, std::function<void(bool reaches)> done) {
+void ResumesAhead::check(std::uint64_t position, std::function<void(bool reaches)> done, channel::Requester requester) {
   if (position > journal_.head() + kMaxDistanceAhead) {
     implausible_.add();
     return done(false);
   }
-  pages_.reaches(position, [this, position, done = std::move(done)](bool reaches) {
-    if (reaches) remember(position);
+  auto on_result = [this, position, requester, done = std::move(done)](bool reaches) {
+    if (reaches && !requester.hasLeft()) remember(position);
     done(reaches);
-  });
+  };
+  pages_.reaches(position, std::move(on_result), std::move(requester));
 }
 
 void ResumesAhead::remember(std::uint64_t position) {

@@ -26,7 +26,7 @@ class ResumesAhead {
   ResumesAhead(channel::Journal& journal, LogPages& pages, Bus& bus, const Loop& control, Metrics& metrics);
 
   /// Calls `done` with whether a client may resume from `position`, and if so, remembers the position. [any]
-  void check(std::uint64_t position, std::function<void(bool reaches)> done);
+  void check(std::uint64_t position, std::function<void(bool reaches)> done, channel::Requester requester);
   /// Call this before the journal follows a new log. Advances the journal to the highest position from which a client
   /// has resumed. A stream that stayed ahead of the journal would miss the new log's initial gap and first events.
   void leaveLog();

@@ -33,20 +33,52 @@ void RunRecovery::Recovery::add(const channel::EntryRef& entry) {
   }
 }
 
-RunRecovery::RunRecovery(channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control)
+RunRecovery::RunRecovery(channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control, Metrics& metrics)
     : journal_(journal),
       pages_(pages),
       control_(control),
+      queue_("recoveries", kSubscriberLimits, control, metrics),
       on_events_(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { onEvents(message); })) {}
 
-void RunRecovery::add(const std::string& channel, Done done) {
-  const auto [place, begins] = running_.try_emplace(channel);
-  Recovery& recovery = place->second;
+void RunRecovery::add(const std::string& channel, Done done, const channel::Requester& requester) {
+  const auto running = running_.find(channel);
+  const bool is_new = running == running_.end();
+  if (is_new && requester.isClient()) return enqueue(channel, std::move(done), requester);
+  const bool is_full = is_new ? running_.size() >= kMaxRunning : running->second.waiting.size() >= kMaxCallers;
+  if (is_full && done) {
+    queue_.noteRejected();
+    return control_.post([done = std::move(done)] { done(false); });
+  }
+  Recovery& recovery = is_new ? begin(channel, requester) : running->second;
+  if (!requester.isClient()) recovery.reader = requester;
   if (done) recovery.waiting.push_back(std::move(done));
-  if (!begins) return;
+}
+
+void RunRecovery::enqueue(const std::string& channel, Done done, const channel::Requester& requester) {
+  const std::pair key{channel, ++last_ticket_};
+  queued_.emplace(key, std::move(done));
+  const auto start = [this, key](const FairQueue::Key& lane) {
+    if (!queued_.contains(key)) return false;
+    begin(key.first, {lane.identity, lane.address_hash, interest_}).lane = lane;
+    return true;
+  };
+  const auto drop = [this, key] {
+    if (const auto caller = queued_.extract(key)) caller.mapped()(false);
+  };
+  queue_.add({requester, kMaxWait, start, drop});
+}
+
+RunRecovery::Recovery& RunRecovery::begin(const std::string& channel, channel::Requester reader) {
+  Recovery& recovery = running_[channel];
+  auto caller = queued_.lower_bound({channel, 0});
+  for (; caller != queued_.end() && caller->first.first == channel; caller = queued_.erase(caller)) {
+    recovery.waiting.push_back(std::move(caller->second));
+  }
+  recovery.reader = std::move(reader);
   recovery.until = journal_.head();
   recovery.max_rejected_ranges = journal_.runs().maxRejectedRanges();
   readAfter(channel, journal_.names().base());
+  return recovery;
 }
 
 void RunRecovery::addInBackground(const std::string& channel) {
@@ -106,7 +138,8 @@ void RunRecovery::readAfter(const std::string& channel, std::uint64_t after) {
     if (page.lost > after && !run_state.run.edited) run_state = {};
     onPage(channel, page);
   };
-  pages_.read({{channel}, after, running_.at(channel).until}, read, LogPages::kCatchUpTimeout);
+  const Recovery& recovery = running_.at(channel);
+  pages_.readForRecovery({{channel}, after, recovery.until, recovery.reader}, read);
 }
 
 void RunRecovery::onPage(const std::string& channel, const LogPages::Page& page) {
@@ -138,6 +171,7 @@ void RunRecovery::finish(const std::string& channel, bool known) {
     }
   }
   for (const auto& done : recovery.mapped().waiting) done(known);
+  if (const auto& lane = recovery.mapped().lane) queue_.release(*lane);
 }
 
 void RunRecovery::whenValidated(LogPages::Page page, std::function<void(LogPages::Page)> done) {

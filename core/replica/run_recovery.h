@@ -5,11 +5,15 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "channel/journal.h"
+#include "replica/fair_queue.h"
 #include "replica/log_pages.h"
 #include "sse/bus.h"
 #include "sse/loop.h"
@@ -24,7 +28,10 @@ namespace sse::replica {
 /// when a request needs the state, or when the log gets a new epoch while a run has readers. A channel is read once,
 /// however many callers are waiting, and the journal keeps the result for as long as it keeps the channel. Even a
 /// channel without runs costs one read of the log (a *page*; see log_pages.h), because only its events show that it has
-/// none. Recovery fails if a page does not arrive within 5 s.
+/// none. Recovery fails if a page does not arrive in time.
+///
+/// Subscribers take turns to start recoveries. A recovery that has started is completed even if they disconnect, so
+/// that their retries find the result.
 ///
 /// Events that arrive during recovery are buffered, so that a busy writer cannot outpace it. For example, the journal
 /// is at 500 when recovery starts. Chunks 501 to 520 arrive while the events up to 500 are being read, and are
@@ -36,12 +43,21 @@ class RunRecovery {
   static constexpr std::size_t kMaxBufferedBytes = 4 << 20;
   /// Maximum number of background recoveries in progress. It leaves most of LogPages::kMaxInFlight to requests.
   static constexpr std::size_t kMaxInBackground = 8;
+  /// Limits for subscribers. A request counts once for each channel that it needs.
+  static constexpr FairQueue::Limits kSubscriberLimits{.running = 256, .waiting = 200'000};
+  static constexpr Duration kMaxWait{10'000};  ///< for a subscriber's turn
+  /// Requests that bypass the queue, such as publishes, fail while this many recoveries are in progress.
+  static constexpr std::size_t kMaxRunning = 65'536;
+  static constexpr std::size_t kMaxCallers = 200'000;  ///< maximum number of callers that may join one recovery
 
-  RunRecovery(channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control);
+  RunRecovery(channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control, Metrics& metrics);
 
   /// Starts recovering `channel`, or joins a recovery in progress. Calls `done` once, with false if the log is
-  /// currently unreadable. `done` may be null.
-  void add(const std::string& channel, Done done);
+  /// currently unreadable, a limit is reached or the requester has left. `done` may be null if the node is the
+  /// requester.
+  void add(const std::string& channel, Done done, const channel::Requester& requester = {});
+  /// Returns the number of recoveries that are waiting for their turn. [any]
+  [[nodiscard]] std::int64_t queued() const { return queue_.length(); }
   /// Queues a recovery that no request waits for, and retries it until it succeeds.
   void addInBackground(const std::string& channel);
   /// Passes `page` to `done` as soon as the journal knows which of its marks are accepted, recovering channels first if
@@ -57,10 +73,15 @@ class RunRecovery {
     std::vector<channel::EntryRef> meanwhile;
     std::size_t meanwhile_bytes = 0;
     std::vector<Done> waiting;
+    channel::Requester reader;           ///< the user whose turns the reads take
+    std::optional<FairQueue::Key> lane;  ///< set if the recovery occupies a slot of `queue_`
 
     void add(const channel::EntryRef& entry);
   };
 
+  void enqueue(const std::string& channel, Done done, const channel::Requester& requester);
+  /// Starts a recovery, which also serves all callers that are queued for `channel`.
+  Recovery& begin(const std::string& channel, channel::Requester reader);
   void onEvents(const PeerEvents& message);
   void keep(std::string_view channel, const EventView& event);
   void readAfter(const std::string& channel, std::uint64_t after);
@@ -71,6 +92,11 @@ class RunRecovery {
   channel::Journal& journal_;
   LogPages& pages_;
   Loop& control_;
+  FairQueue queue_;
+  std::map<std::pair<std::string, std::uint64_t>, Done> queued_;  ///< the callers in `queue_`, by channel and ticket
+  std::uint64_t last_ticket_ = 0;
+  /// Replaces a subscriber's Requester::interest once its recovery has started.
+  const std::shared_ptr<const void> interest_ = std::make_shared<bool>();
   std::map<std::string, Recovery, std::less<>> running_;
   std::set<std::string> failed_;  ///< channels with skipped marks whose recovery failed and will be retried
   Registration retry_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -29,6 +30,7 @@ struct StreamOptions {
   /// The connection serves further requests after a clean end. Set only with `growing` or `sdk_ending`, whose sessions
   /// retain their options.
   bool keep_alive = false;
+  std::uint32_t address_hash = 0;  ///< for reads of the event log; see channel::Requester
 
   /// Returns true if each event is preceded by comments that state its channels or ID; see naming.h.
   [[nodiscard]] bool hasNaming() const { return named != nullptr || identities; }

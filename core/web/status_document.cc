@@ -74,6 +74,15 @@ nlohmann::json warningsJson(const std::vector<WarningRow>& warnings) {
   return rows;
 }
 
+nlohmann::json delaysJson(const Delays& delays) {
+  auto fields = nlohmann::json::object();
+  if (delays.lag_ms) fields["lag_ms"] = *delays.lag_ms;
+  if (delays.storage_read_ms) fields["storage_read_ms"] = *delays.storage_read_ms;
+  if (delays.storage_write_ms) fields["storage_write_ms"] = *delays.storage_write_ms;
+  if (delays.queued_reads) fields["queued_reads"] = *delays.queued_reads;
+  return fields;
+}
+
 }  // namespace
 
 std::string statusJson(const StatusFacts& facts) {
@@ -91,6 +100,7 @@ std::string statusJson(const StatusFacts& facts) {
                            {"cluster", clusterJson(*facts.view)},
                            {"plugins", pluginsJson(facts.plugins)},
                            {"warnings", warningsJson(facts.warnings)},
+                           {"delays", delaysJson(facts.delays)},
                            {"totals", {{"published", facts.published}, {"delivered", facts.delivered}}}};
   if (facts.log) status["log"] = {{"tag", std::string(text(facts.log->origin))}, {"newest", facts.log->number}};
   if (!facts.reloaded.empty()) status["node"]["reloaded"] = facts.reloaded;

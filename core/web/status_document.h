@@ -30,6 +30,14 @@ struct WarningRow {
   std::int64_t seconds_ago = 0;
 };
 
+/// What delays events before they reach this node. A field is empty if it does not apply or has not been measured.
+struct Delays {
+  std::optional<std::int64_t> lag_ms = {};
+  std::optional<std::int64_t> storage_read_ms = {};
+  std::optional<std::int64_t> storage_write_ms = {};
+  std::optional<std::int64_t> queued_reads = {};
+};
+
 /// The facts of `GET /status` besides its channels.
 struct StatusFacts {
   const NodeInfo* info = nullptr;
@@ -42,6 +50,7 @@ struct StatusFacts {
   std::uint64_t published = 0;
   std::uint64_t delivered = 0;
   std::optional<Identity> log;  ///< the newest event of a log that the transport keeps; none: it keeps none
+  Delays delays;
 };
 
 /// The status document without its channels, as JSON text. [any]

@@ -52,6 +52,12 @@ export const rows = [
         '99th percentile of delivery latency on each node.',
         [[quantile(0.99, 'sse_stream_delivery_seconds', ', instance'), node]],
       ],
+      [
+        'Lag by node',
+        's',
+        'How far each node is behind the event log or its slowest relay peer. This adds to the delivery latency.',
+        [['sse_log_lag_seconds@ or sse_relay_receive_lag_seconds@', node]],
+      ],
     ],
   },
   {
@@ -129,6 +135,12 @@ export const rows = [
           [total('sse_api_resumed_elsewhere_total'), 'resumed from another node'],
           [total('sse_stream_gaps_total'), 'gaps'],
         ],
+      ],
+      [
+        'Gaps by reason',
+        'cps',
+        'Gap events sent per second. Each one notifies a subscriber that it may have missed events.',
+        [[by('reason', 'sse_stream_gap_reasons_total'), '{{reason}}']],
       ],
     ],
   },
@@ -285,6 +297,27 @@ export const rows = [
           [total('sse_log_pages_total'), 'read'],
           [total('sse_log_pages_failed_total'), 'failed'],
         ],
+      ],
+      [
+        'Storage latency, p90',
+        's',
+        '90th percentile of the time that each node waits for a write or a read.',
+        [
+          [quantile(0.9, 'sse_log_write_seconds', ', instance'), `${node} write`],
+          [quantile(0.9, 'sse_log_read_seconds', ', instance'), `${node} read`],
+        ],
+      ],
+      [
+        'Queued reads',
+        'short',
+        'Reads of older events and recoveries of channels that are waiting for their turn.',
+        [['sse_log_queue_length@', `${node} {{queue}}`]],
+      ],
+      [
+        'Dropped reads',
+        'cps',
+        'Queued reads and recoveries dropped because the client disconnected, the queue was full, or they timed out.',
+        [[by('reason', 'sse_log_queue_dropped_total'), '{{reason}}']],
       ],
       [
         'Events in Redis',

@@ -32,6 +32,13 @@ const delivery = (le, over) => {
   return { [bucket(le)]: grows(980), [bucket(over)]: grows(1000), [bucket('+Inf')]: grows(1000) };
 };
 
+/** A histogram of storage latency in which `percent` of the operations take about a second. */
+const slowStorage = (operation, percent) => {
+  const bucket = (bound) => `sse_log_${operation}_seconds_bucket{le="${bound}"} a`;
+  const [fast, all] = [grows(100 - percent), grows(100)];
+  return { [bucket('0.004096')]: fast, [bucket('0.524288')]: fast, [bucket('1.048576')]: all, [bucket('+Inf')]: all };
+};
+
 /** By alert: [[what fires it, at which minute], [what does not, then]]; further pairs where there are more. */
 export const cases = {
   SseClusterAbsent: [
@@ -151,6 +158,23 @@ export const cases = {
     [{ 'sse_kafka_partitions a': still(0), 'sse_kafka_partitions b': still(0) }, 30],
     [{ 'sse_kafka_partitions a': still(0), 'sse_kafka_partitions b': still(1) }, 30],
     ...above('sse_kafka_lag_seconds', 400, 200),
+  ],
+  SseClusterKafkaTableSuspect: above('sse_kafka_suspect_partitions', 1, 0),
+  SseClusterNodeLags: [
+    ...above('sse_log_lag_seconds', 1.4, 0.9),
+    ...above('sse_relay_receive_lag_seconds', 1.4, 0.9),
+    // An outage has its own alert.
+    [{ 'sse_log_lag_seconds a': grows(60), 'sse_log_up a': still(1) }, 30],
+    [{ 'sse_log_lag_seconds a': grows(60), 'sse_log_up a': still(0) }, 30],
+    // A single sample neither resets the alert nor fires it.
+    [{ 'sse_log_lag_seconds a': '2+0x20 0 2+0x20' }, 23],
+    [{ 'sse_log_lag_seconds a': '0+0x20 50 0+0x20' }, 26],
+  ],
+  SseClusterStorageSlow: [
+    [{ ...slowStorage('write', 20), ...slowStorage('read', 0) }, 30],
+    [{ ...slowStorage('write', 5), ...slowStorage('read', 5) }, 30],
+    [{ ...slowStorage('read', 20), 'sse_log_up a': still(1) }, 30],
+    [{ ...slowStorage('read', 20), 'sse_log_up a': still(0) }, 30],
   ],
   SseClusterOlderEventsUnread: faster('sse_log_pages_failed_total', 1, 0),
   SseClusterBusDropped: never('sse_bus_dropped_total'),

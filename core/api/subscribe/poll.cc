@@ -169,8 +169,14 @@ void Poll::endWithClient(const Request& request, const stream::Session& session)
     has_timed_out_ = true;
     if (isDue()) end_stream_();
   });
-  if (wait_ == Duration()) return;
-  parts_.waiting.whenHungUp(request, [&loop = parts_.loop, end = end_stream_] { loop.post(end); });
+  parts_.waiting.whenHungUp(request, [this, alive = weak_from_this()] {
+    if (alive.expired()) return;
+    if (wait_ != Duration()) return parts_.loop.post(end_stream_);
+    timeout_timer_ = parts_.loop.after(kHalfCloseGrace, [this] {
+      has_timed_out_ = true;
+      end_stream_();
+    });
+  });
 }
 
 /// The client can be an EventSource, because a protocol plugin may begin an event stream with a poll. An EventSource

@@ -38,7 +38,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
     if (!start.placed.empty()) repeats_wait_until_ = parts_.loop.now() + kRepeatDelay;
   }
 
-  /// Makes the poll end after its waiting time, or when a client that waits for events disconnects. Call it after the
+  /// Makes the poll end after its waiting time, or when its client disconnects. Call it after the
   /// stream has opened. [loop]
   void endWithClient(const Request& request, const stream::Session& session);
 
@@ -61,6 +61,9 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   /// Without the delay, a client behind a load balancer would poll in a tight loop. The delay applies even without
   /// `wait`, because the browser client omits that parameter after an End.
   static constexpr Duration kRepeatDelay{500};
+  /// How long a request may still wait for the event log after its client has closed the connection. The client may
+  /// have closed only its sending side and still expect a response, and the node cannot tell the difference.
+  static constexpr Duration kHalfCloseGrace{1'000};
 
  protected:
   /// Receives the stream's next entries. `current` is true if the journal has no more. Returns the bytes that the

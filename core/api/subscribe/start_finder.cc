@@ -34,7 +34,7 @@ StartFinder::Answer StartFinder::find(const stream::Joined& joined, std::string_
 }
 
 void StartFinder::ask(const Question& question, const std::vector<std::string>& channels,
-                      resume::ResumeRequest resume_request, Answered answered) {
+                      resume::ResumeRequest resume_request, const channel::Requester& requester, Answered answered) {
   const auto go_on = [loop = &loop_, answered = std::move(answered)](resume::ResumeRequest learned) {
     loop->post([answered, learned = std::move(learned)] { answered(learned); });
   };
@@ -48,10 +48,11 @@ void StartFinder::ask(const Question& question, const std::vector<std::string>& 
       resume_request.failure = publish::kEvictedRepeatedly;
       return go_on(std::move(resume_request));
     }
-    return log_->recover(asked.recover, [go_on, resume_request = std::move(resume_request)](bool known) mutable {
+    auto on_recovered = [go_on, resume_request = std::move(resume_request)](bool known) mutable {
       if (!known) resume_request.failure = publish::kLogAway;
       go_on(std::move(resume_request));
-    });
+    };
+    return log_->recover(asked.recover, std::move(on_recovered), requester);
   }
   if (asked.keeps_after) {
     auto on_answer = [go_on, resume_request = std::move(resume_request)](std::optional<bool> keeps) mutable {
@@ -59,20 +60,21 @@ void StartFinder::ask(const Question& question, const std::vector<std::string>& 
       resume_request.log_keeps = keeps;
       go_on(std::move(resume_request));
     };
-    return log_->keepsAfter(*asked.keeps_after, std::move(on_answer));
+    return log_->keepsAfter(*asked.keeps_after, std::move(on_answer), requester);
   }
   if (asked.position > 0) {
-    return log_->reaches(asked.position, [go_on, resume_request = std::move(resume_request)](bool reaches) mutable {
+    auto on_checked = [go_on, resume_request = std::move(resume_request)](bool reaches) mutable {
       resume_request.log_reaches = reaches;
       go_on(std::move(resume_request));
-    });
+    };
+    return log_->reaches(asked.position, std::move(on_checked), requester);
   }
   auto on_counted = [go_on, resume_request = std::move(resume_request)](std::optional<std::uint64_t> position) mutable {
     if (!position) resume_request.failure = publish::kLogAway;
     resume_request.log_says = position;
     go_on(std::move(resume_request));
   };
-  log_->beforeLast(channels, asked.last, std::move(on_counted));
+  log_->beforeLast(channels, asked.last, std::move(on_counted), requester);
 }
 
 stream::Start StartFinder::startOf(resume::Start plan, const stream::Joined& joined) const {

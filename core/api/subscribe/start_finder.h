@@ -42,7 +42,7 @@ class StartFinder {
   /// iteration of this loop, when the peers or the event log have responded or after twice `history.peer_timeout`.
   /// [loop]
   void ask(const Question& question, const std::vector<std::string>& channels, resume::ResumeRequest resume_request,
-           Answered answered);
+           const channel::Requester& requester, Answered answered);
 
  private:
   [[nodiscard]] stream::Start startOf(resume::Start plan, const stream::Joined& joined) const;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "access/forwarded.h"
 #include "api/client_kind.h"
 #include "api/error_responder.h"
 #include "api/http_status.h"
@@ -259,7 +260,29 @@ void SubscribeHandler::ask(const Request& request, const Wanted& wanted, const D
       checkAgain(asked, std::move(again), decision, ticket);
     });
   };
-  parts_.starts.ask(question, wanted.channels, wanted.start, std::move(next));
+  const auto requester = std::holds_alternative<resume::AskLog>(question)
+                             ? watchClient(request, decision, ticket, wanted.tapped.poll != nullptr)
+                             : channel::Requester();
+  parts_.starts.ask(question, wanted.channels, wanted.start, requester, std::move(next));
+}
+
+/// Only the callbacks own `interest`, so it expires when WaitingRequests discards them.
+channel::Requester SubscribeHandler::watchClient(const Request& request, const Decision& decision,
+                                                 WaitingRequests::Ticket ticket, bool is_poll) const {
+  const auto interest = std::make_shared<bool>();
+  const auto grace = is_poll ? Poll::kHalfCloseGrace : Duration();
+  parts_.waiting.whenHungUp(request, [this, ticket, grace, interest] {
+    parts_.waiting.goOnAfter(parts_.loop, grace, ticket, [this, interest](const Request& asked) {
+      parts_.admission.refuse(asked, "connection: closed by the client while the request waited for storage");
+    });
+  });
+  return {decision.identity, addressHash(request, decision), interest};
+}
+
+std::uint32_t SubscribeHandler::addressHash(const Request& request, const Decision& decision) const {
+  if (!decision.identity.empty() || !parts_.appender.shared().hasLog()) return 0;
+  const auto address = access::clientAddress(request.head, request.connection.origin().address, parts_.trusted_proxies);
+  return static_cast<std::uint32_t>(std::hash<std::string>()(net::countedAddress(address)));
 }
 
 void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Decision& decision,
@@ -275,6 +298,7 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   const bool complete = start.gaps.empty() && wanted.start.log_keeps.value_or(true);
   poll ? poll->keep(request, start)
        : connection.addHeaders(headOf(wanted.protocol.get(), start, complete, settings.heartbeat_ms));
+  if (start.after) wanted.options.address_hash = addressHash(request, decision);
   wanted.options.datastar = !tap && isDatastar(request.head);
   const bool gzip =
       settings.gzip && !tap && !wanted.options.datastar && !wanted.options.sdk_ending && offerGzip(request);

@@ -37,6 +37,7 @@ class SubscribeHandler {
     publish::Appender& appender;
     ApiMetrics& counters;
     net::EventLoop& loop;
+    const net::Networks& trusted_proxies;
   };
   explicit SubscribeHandler(const Parts& parts) : parts_(parts) {}
 
@@ -87,6 +88,12 @@ class SubscribeHandler {
   /// Opens a stream of current values. For such a stream, `check` calls this function instead of `open`.
   void checkValues(const Request& request, Wanted&& wanted, const Decision& decision);
 
+  /// Returns the requester for a request that waits for the event log. If the client disconnects, the request is ended
+  /// and the requester's interest expires.
+  [[nodiscard]] channel::Requester watchClient(const Request& request, const Decision& decision,
+                                               WaitingRequests::Ticket ticket, bool is_poll) const;
+  /// Returns channel::Requester::address_hash.
+  [[nodiscard]] std::uint32_t addressHash(const Request& request, const Decision& decision) const;
   [[nodiscard]] Result<void> makePoll(const Request& request, Wanted& wanted) const;
   [[nodiscard]] Result<std::vector<std::string>> channelsOf(const Request& request) const;
   [[nodiscard]] std::shared_ptr<const ChannelSet> rightsOf(const Decision& decision,

@@ -277,8 +277,32 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} is not reading Kafka, or is more than 5 minutes behind"
-          description: Look for kafka-unavailable, kafka-topic or kafka-paused in /status. Without such a warning, the nodes are working through a backlog, or need more capacity.
+          description: Look for kafka-unavailable, kafka-topic, kafka-paused or kafka-stalled in /status. Without such a warning, the nodes are working through a backlog, or need more capacity.
           runbook: docs/kafka.md#failure-handling
+      - alert: SseClusterKafkaTableSuspect
+        expr: sum by (job, namespace) (sse_kafka_suspect_partitions) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A live table of {{ $labels.job }} may differ from its Kafka topic"
+          description: Subscribers may see outdated or deleted rows. kafka-table in /status names the topic and the cause. The alert lasts until you repair the table.
+          runbook: docs/kafka.md#repair-a-table
+      - alert: SseClusterNodeLags
+        expr: (quantile_over_time(0.5, sse_log_lag_seconds[5m]) > 1 unless min_over_time(sse_log_up[5m]) == 0) or quantile_over_time(0.5, sse_relay_receive_lag_seconds[5m]) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} receives events {{ $value | humanizeDuration }} late"
+          description: The node is behind the event log or a relay peer, so its subscribers receive events late. If all nodes lag, check the storage server. Otherwise, check this node's network and CPU usage.
+          runbook: docs/watch.md#lag-and-storage-latency
+      - alert: SseClusterStorageSlow
+        expr: (histogram_quantile(0.9, rate(sse_log_write_seconds_bucket[5m])) > 0.5 or histogram_quantile(0.9, rate(sse_log_read_seconds_bucket[5m])) > 0.5) unless min_over_time(sse_log_up[5m]) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Storage responds slowly to {{ $labels.instance }}
+          description: One in ten writes or reads takes more than {{ $value | humanizeDuration }}, which delays publishes and resumes. Check the load on the disk, NATS or Redis, and the network.
+          runbook: docs/watch.md#lag-and-storage-latency
       - alert: SseClusterOlderEventsUnread
         expr: increase(sse_log_pages_failed_total[10m]) > 0
         for: 10m

@@ -23,7 +23,9 @@ constexpr Duration kMaxSearchTime{15'000};      ///< for `?last=N`; the node has
 void Pages::read(const OlderEventsWanted& wanted) {
   const bool is_first =
       wanted.after == 0 && wanted.last == 0 && wanted.channels.size() == 1 && wanted.channels.front() != kEveryChannel;
-  auto& lane = is_first && full_.free_slots == 0 ? small_ : full_;
+  // A query for the end of the log is cheap, and the node measures its lag with it, so it must not wait behind pages.
+  const bool finds_end = wanted.last == 1 && wanted.channels.size() == 1 && wanted.channels.front() == kEveryChannel;
+  auto& lane = (is_first || finds_end) && full_.free_slots == 0 ? small_ : full_;
   lane.waiting.push_back({wanted, host_.loop().now()});
   lane.waiting.back().wanted.last = std::min(wanted.last, kMaxLastEvents);
   startWaiting();

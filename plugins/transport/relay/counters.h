@@ -9,6 +9,8 @@ struct Counters {
   explicit Counters(Metrics& metrics)
       : links(metrics.gauge("sse_relay_links", "established links, two per peer")),
         lag(metrics.gauge("sse_relay_lag_events", "events that the slowest connected peer does not have yet")),
+        receive_lag_ms(metrics.gauge("sse_relay_receive_lag_seconds",
+                                     "how late the events of the slowest connected peer reach this node")),
         queued(metrics.gauge("sse_relay_queued_bytes", "bytes queued for sending to peers")),
         input(metrics.gauge("sse_relay_input_bytes", "memory used to buffer partially received messages from peers")),
         events_sent(metrics.counter("sse_relay_events_sent_total", "events sent to peers")),
@@ -38,6 +40,7 @@ struct Counters {
 
   Gauge& links;
   Gauge& lag;
+  Gauge& receive_lag_ms;  ///< exported in seconds
   Gauge& queued;
   Gauge& input;
   Counter& events_sent;

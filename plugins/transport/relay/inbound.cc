@@ -7,6 +7,14 @@
 #include "transport/relay/proof.h"
 
 namespace sse::relay {
+namespace {
+
+constexpr Duration kKeepaliveTolerance{1'000};  ///< an idle peer's keepalive may be this late without counting as lag
+constexpr Duration kWarningLag{1'000};
+constexpr Duration kLagWarningDelay{15'000};  ///< the lag must last this long to cause a warning
+constexpr const char* kLagWarning = "node-lags";
+
+}  // namespace
 
 Inbound::Inbound(Hub& hub, Owner& owner, std::unique_ptr<Stream> stream, std::uint64_t version)
     : hub_(hub),
@@ -106,9 +114,10 @@ void Inbound::onPeerStopping() {
 /// Handles a frame after the handshake. Returns false if the frame is unexpected.
 bool Inbound::take(Frame& frame, const std::shared_ptr<const void>& storage) {
   if (auto* checkpoint = std::get_if<CheckpointFrame>(&frame)) {
+    lag_.onCheckpoint();
     takeCheckpoint(std::move(checkpoint->checkpoint));
   } else if (auto* told = std::get_if<Counts>(&frame)) {
-    hub_.host.bus().publish(PeerCounted{told->ticket, theirs_.tag, std::move(told->counts)});
+    takeCounts(std::move(*told));
   } else if (auto* lookup = std::get_if<Lookup>(&frame)) {
     hub_.host.bus().publish(LookupArrived{std::move(lookup->text)});
   } else if (auto* present = std::get_if<Present>(&frame)) {
@@ -121,6 +130,11 @@ bool Inbound::take(Frame& frame, const std::shared_ptr<const void>& storage) {
     return ((asking_ || caught_) && takeAnswer(frame, storage)) || hub_.take(link_, frame);
   }
   return true;
+}
+
+void Inbound::takeCounts(Counts counts) {
+  if (counts.ticket == ReceiveLag::kProbeTicket) return lag_.endProbe(hub_.host.loop().now());
+  hub_.host.bus().publish(PeerCounted{counts.ticket, theirs_.tag, std::move(counts.counts)});
 }
 
 void Inbound::takePresence(Present present) {
@@ -146,6 +160,8 @@ void Inbound::takePresence(Present present) {
 bool Inbound::takeAnswer(Frame& frame, const std::shared_ptr<const void>& storage) {
   if (auto* events = std::get_if<Events>(&frame)) {
     hub_.counters.events_received.add(events->events.size());
+    // The response to a Want contains history, whose age says nothing about the link.
+    if (!asking_ && !events->events.empty()) lag_.onEvent(events->events.back().age_ms);
     confirm(events->next, events->events.size());
     handOver({.peer = {}, .batch = {std::move(events->events), storage}, .hole = {}});
   } else if (auto* lost = std::get_if<Lost>(&frame)) {
@@ -200,14 +216,39 @@ void Inbound::tick(Clock::time_point now) {
     if (now - since_ > hub_.timeout) link_.fail("the handshake timed out");
   } else if (now - link_.heard() > kSilentAfter) {
     link_.fail(kSilent);
+  } else if (caught_ && theirs_.released.counts && lag_.beginProbe(now)) {
+    link_.say(Count{ReceiveLag::kProbeTicket, {}});
   } else if (now - link_.said() >= kPingAfter && link_.pending() == 0) {
     link_.say(Ping{});
   }
+  if (accepted_ && link_.open()) warnOfLag(now);
+}
+
+Duration Inbound::lag(Clock::time_point now) const {
+  return lag_.at(now, link_.heard() + kPingAfter + kKeepaliveTolerance);
+}
+
+void Inbound::warnOfLag(Clock::time_point now) {
+  if (lag(now) < kWarningLag) return endLagWarning();
+  if (next_lag_warning_ && now < *next_lag_warning_) return;
+  if (next_lag_warning_) {
+    hub_.host.bus().publish(Warned{kLagWarning,
+                                   "this node is more than a second behind a peer, so its subscribers receive events "
+                                   "late; check the network and the CPU of both nodes",
+                                   theirs_.name});
+  }
+  next_lag_warning_ = now + kLagWarningDelay;
+}
+
+void Inbound::endLagWarning() {
+  if (next_lag_warning_) hub_.host.bus().publish(WarningEnded{kLagWarning, theirs_.name});
+  next_lag_warning_.reset();
 }
 
 void Inbound::close() {
   link_.close();
   hub_.forget(link_);
+  endLagWarning();
   if (std::exchange(asking_, std::nullopt)) hub_.host.bus().publish(PeerCaught{});
 }
 

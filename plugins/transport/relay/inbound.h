@@ -9,6 +9,7 @@
 #include "sse/messages.h"
 #include "transport/relay/hub.h"
 #include "transport/relay/link.h"
+#include "transport/relay/receive_lag.h"
 
 namespace sse::relay {
 
@@ -60,12 +61,14 @@ class Inbound : public LinkOwner {
   /// Requests the peer's statistics, including some channels' subscriber counts. The result is published as
   /// PeerCounted.
   void count(const PeerCountsWanted& asked);
-  /// Checks the timeouts, and sends a ping if the link is idle.
+  /// Checks the timeouts, measures the lag, and sends a ping if the link is idle.
   void tick(Clock::time_point now);
   /// Closes the link without notifying the owner.
   void close();
 
   [[nodiscard]] Link& link() { return link_; }
+  /// How late the peer's events reach this node.
+  [[nodiscard]] Duration lag(Clock::time_point now) const;
   /// The scope of the outstanding Want, if there is one.
   [[nodiscard]] std::optional<Scope> asking() const { return asking_; }
   /// Whether a Want has completed, after which the peer sends its own events as they are published.
@@ -107,6 +110,9 @@ class Inbound : public LinkOwner {
   void mergeValues(const ValuePage& page);
   void onPeerStopping();
   void extendStartup();
+  void takeCounts(Counts counts);
+  void warnOfLag(Clock::time_point now);
+  void endLagWarning();
   void greeted(Hello hello);
   void refuse(const std::string& reason);
 
@@ -124,7 +130,9 @@ class Inbound : public LinkOwner {
   Checkpoint held_;
   std::vector<Identity> held_first_;
   ValuePass values_;
-  std::optional<PresenceChange> partial_list_;  // collects a full presence list until its last frame arrives
+  ReceiveLag lag_;
+  std::optional<Clock::time_point> next_lag_warning_;  // set while the link lags
+  std::optional<PresenceChange> partial_list_;         // collects a full presence list until its last frame arrives
   Ack handed_;
   std::uint64_t acked_ = 0;  // the event count in the last Ack
 };

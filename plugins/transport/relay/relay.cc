@@ -184,6 +184,9 @@ void Peers::tick() {
     const auto checkpoint = hub_.host.journal().checkpoint();
     for (const auto& link : links_.outbound) link->tick(now, checkpoint);
   }
+  Duration lag{};
+  for (const auto* member : links_.up()) lag = std::max(lag, member->inbound()->lag(now));
+  hub_.counters.receive_lag_ms.set(lag.count());
   hub_.tick(now);
   syncs_.look();
   countLinks();

@@ -276,6 +276,16 @@ const table = {
     ['it does not arrive at the released node', { probes: [{ node: 'n1' }] }, released, 'stalled'],
     ['both apply', { probes: [{ node: 'n1' }] }, { ...released, ...fault('loseTail', 5, 9) }],
   ],
+  lag: [
+    ['a node has caught up', { delays: { n1: { lag_ms: 3, queued_reads: 0 } } }, {}],
+    ['a node still reports lag', { delays: { n1: { lag_ms: 9000 } } }, {}, 'lagging'],
+    ['a read stays queued', { delays: { n1: { lag_ms: 3, queued_reads: 1 } } }, {}, 'queued'],
+  ],
+  'user lookup': [
+    ['the gap is found', { lookups: [{ gaps: ['unknown-id'], sameProcess: true }] }, {}],
+    ['it is missing', { lookups: [{ gaps: [], sameProcess: true }] }, {}, 'gap not recorded'],
+    ['the node has restarted', { lookups: [{ gaps: [], sameProcess: false }] }, {}],
+  ],
   memory: [
     ['a node stays small', { peakMiB: { n1: 40 } }, {}],
     ['a node grows', { peakMiB: { n1: 400 } }, {}, 'unbounded'],

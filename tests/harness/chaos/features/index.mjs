@@ -7,10 +7,12 @@ import { exportFiles } from './exports.mjs';
 import { filters } from './filters.mjs';
 import { historyReads } from './history_reads.mjs';
 import { kafka } from './kafka.mjs';
+import { lag } from './lag.mjs';
 import { latency } from './latency.mjs';
 import { memory } from './memory.mjs';
 import { presence } from './presence.mjs';
 import { runs } from './runs.mjs';
+import { userLookup } from './user_lookup.mjs';
 import { values } from './values.mjs';
 /** @import { Timeline, World } from '../world.mjs' */
 
@@ -46,6 +48,8 @@ export const features = [
   filters,
   kafka,
   exportFiles,
+  lag,
+  userLookup,
   latency,
   memory,
 ];
