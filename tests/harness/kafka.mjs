@@ -19,11 +19,14 @@ export class Topic {
   }
 
   /**
-   * @param {{ partition?: number, key?: string, value?: string, headers?: Record<string, string> }[]} records
-   * @param {'commit' | 'abort'} [transaction]
+   * @param {{ partition?: number, key?: string | number[], value?: string | number[], timestamp?: number,
+   *   headers?: Record<string, string> }[]} records
+   * @param {'commit' | 'abort' | 'open'} [transaction]
+   * @param {{ compression?: string, repeat?: number }} [options]
    */
-  produce(records, transaction) {
-    return this.kafka.send({ produce: records.map((record) => ({ topic: this.name, ...record })), transaction });
+  produce(records, transaction, options) {
+    const produce = records.map((record) => ({ topic: this.name, ...record }));
+    return this.kafka.send({ produce, transaction, ...options });
   }
 
   /** Appends the next `count` numbers to each partition, with the partition as the key. */
@@ -129,6 +132,7 @@ export class Broker {
       listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT
       controller.quorum.voters=1@127.0.0.1:${controller}
       group.min.session.timeout.ms=1000
+      auto.create.topics.enable=false
       log.initial.task.delay.ms=0
       log.retention.check.interval.ms=500
       log.cleaner.backoff.ms=500

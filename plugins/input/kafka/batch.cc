@@ -16,7 +16,8 @@ void Batch::add(const Record& record) {
   entry.id.clear();
   entry.is_done = false;
   // The timestamp distinguishes the records of a topic that was recreated, whose offsets start again at 0.
-  entry.key = record.partition->name;
+  entry.key = record.partition->key_prefix;
+  entry.key += record.partition->name;
   for (const auto number : {record.offset, record.timestamp_ms}) {
     entry.key += '/';
     entry.key += std::to_string(number);

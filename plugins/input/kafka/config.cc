@@ -1,18 +1,19 @@
 #include "input/kafka/config.h"
 
 #include <algorithm>
-#include <array>
+#include <cstdint>
 #include <cstdlib>
-#include <librdkafka/rdkafka.h>
-#include <memory>
-#include <sstream>
 #include <string_view>
 #include <utility>
 
+#include "input/kafka/properties_file.h"
 #include "shared/credentials/rereader.h"
+#include "sse/units.h"
 
 namespace sse::kafka {
 namespace {
+
+constexpr const char* kNoBrokers = "kafka.brokers: expected at least one host:port";
 
 /// Returns the librdkafka properties that users cannot override, because the delivery guarantees depend on them.
 std::vector<Property> fixedProperties(const Settings& settings) {
@@ -21,7 +22,7 @@ std::vector<Property> fixedProperties(const Settings& settings) {
           {"enable.auto.commit", "false"},
           {"enable.auto.offset.store", "false"},
           {"enable.partition.eof", "true"},
-          {"auto.offset.reset", "error"},
+          {"auto.offset.reset", "earliest"},
           {"partition.assignment.strategy", "roundrobin"},
           {"log.queue", "true"}};
 }
@@ -37,12 +38,11 @@ std::vector<Property> defaultProperties(const Settings& settings) {
       {"heartbeat.interval.ms", std::to_string(settings.duration("kafka.session_timeout").count() / 10)},
       {"topic.metadata.refresh.interval.ms", "10000"},
       {"socket.keepalive.enable", "true"},
-      {"fetch.max.bytes", "16777216"},
+      // Half of a response, so that one partition's backlog leaves room for the other partitions.
+      {"max.partition.fetch.bytes", "524288"},
       {"security.protocol", std::string(has_sasl ? "sasl_" : "") + (has_tls ? "ssl" : "plaintext")}};
-  // The OpenSSL in the release tarball only knows where Debian keeps the system trust store. Unless the environment
-  // names a store, let librdkafka probe the usual locations.
-  const bool has_trust_store = std::getenv("SSL_CERT_FILE") != nullptr || std::getenv("SSL_CERT_DIR") != nullptr;
-  if (has_tls && !has_trust_store) properties.push_back({"ssl.ca.location", "probe"});
+  // librdkafka 2.2 and later would otherwise stop fetching for a second whenever the queue is full.
+  if (const Property backoff{"fetch.queue.backoff.ms", "20"}; validateProperty(backoff)) properties.push_back(backoff);
   for (const auto& [option, name] : {std::pair{"kafka.sasl", "sasl.mechanism"},
                                      {"kafka.user", "sasl.username"},
                                      {"kafka.ca_file", "ssl.ca.location"},
@@ -53,54 +53,56 @@ std::vector<Property> defaultProperties(const Settings& settings) {
   return properties;
 }
 
-/// Parses `name=value`, and lets librdkafka validate it.
+/// Parses an entry of `kafka.properties`.
 Result<Property> parseProperty(const std::string& text, const std::vector<Property>& fixed) {
   const auto equals = text.find('=');
   if (equals == std::string::npos) return invalid("expected name=value, got an entry without =");
   Property property{text.substr(0, equals), text.substr(equals + 1)};
-  // librdkafka also accepts topic properties with the prefix "topic.", so reject that spelling too.
-  const auto is_fixed = [&](const Property& each) {
-    return property.name == each.name || property.name == "topic." + each.name;
-  };
-  if (std::ranges::any_of(fixed, is_fixed)) return invalid(property.name + " is set by the plugin; remove it");
-  const std::unique_ptr<rd_kafka_conf_t, void (*)(rd_kafka_conf_t*)> conf(rd_kafka_conf_new(), rd_kafka_conf_destroy);
-  std::array<char, 512> error{};
-  const auto result =
-      rd_kafka_conf_set(conf.get(), property.name.c_str(), property.value.c_str(), error.data(), error.size());
-  if (result != RD_KAFKA_CONF_OK) return invalid(error.data());
+  if (isSecretProperty(property.name))
+    return invalid(property.name + " is a secret; move it to kafka.secret_properties");
+  if (isFixedProperty(property.name, fixed)) return invalid(property.name + " is set by the plugin; remove it");
+  if (const auto valid = validateProperty(property); !valid) return valid.error();
   return property;
 }
 
-bool isSecretProperty(std::string_view name) {
-  return name.ends_with("password") || name.ends_with("secret") || name.ends_with("passphrase") ||
-         name.ends_with("key.pem") || name.ends_with(".config");
+/// Returns the value that takes precedence, or an empty string.
+std::string propertyValue(const std::vector<Property>& properties, std::string_view name) {
+  std::string value;
+  for (const auto& each : properties) {
+    if (each.name == name) value = each.value;
+  }
+  return value;
 }
 
-Result<void> addProperties(const Settings& settings, std::vector<Property>& properties) {
+/// Adds the defaults that depend on the user's properties.
+void addDependentDefaults(std::vector<Property>& properties) {
+  // librdkafka decompresses a whole response at once, so its size determines the memory that a backlog needs. It must
+  // not be less than message.max.bytes. Kafka still returns a single batch of records that is larger.
+  constexpr std::int64_t kFetchBytes = 1'048'576;
+  const auto message_bytes = parseNumber<std::int64_t>(propertyValue(properties, "message.max.bytes")).value_or(0);
+  properties.insert(properties.begin(), {"fetch.max.bytes", std::to_string(std::max(kFetchBytes, message_bytes))});
+
+  // The OpenSSL in the release tarball only knows where Debian keeps the system trust store. Unless the user names a
+  // store, let librdkafka probe the usual locations.
+  const bool has_trust_store = std::getenv("SSL_CERT_FILE") != nullptr || std::getenv("SSL_CERT_DIR") != nullptr ||
+                               !propertyValue(properties, "ssl.ca.pem").empty();
+  if (!has_trust_store) properties.insert(properties.begin(), {"ssl.ca.location", "probe"});
+}
+
+/// Adds the user's properties and the fixed ones. Returns the names of those that are ignored.
+Result<std::vector<std::string>> addProperties(const Settings& settings, std::vector<Property>& properties) {
   const auto fixed = fixedProperties(settings);
   for (const auto& text : settings.list("kafka.properties")) {
-    if (const auto name = text.substr(0, text.find('=')); isSecretProperty(name)) {
-      return invalid("kafka.properties: " + name + " is a secret; move it to kafka.secret_properties");
-    }
     const auto property = parseProperty(text, fixed);
     if (!property) return invalid("kafka.properties: " + property.error().text);
     properties.push_back(*property);
   }
-  std::istringstream lines(settings.string("kafka.secret_properties"));
-  int number = 0;
-  for (std::string line; std::getline(lines, line);) {
-    ++number;
-    if (line.ends_with('\r')) line.pop_back();
-    if (line.empty()) continue;
-    const auto property = parseProperty(line, fixed);
-    if (!property) {  // do not pass on the parser's error, which may quote the secret
-      return invalid("kafka.secret_properties: expected name=value with a librdkafka property that the plugin does " +
-                     ("not set itself, but line " + std::to_string(number)) + " is invalid");
-    }
-    properties.push_back(*property);
-  }
+  const auto file = PropertiesFile::parse(settings.string("kafka.secret_properties"), fixed);
+  if (!file) return invalid("kafka.secret_properties: " + file.error().text);
+  properties.insert(properties.end(), file->properties.begin(), file->properties.end());
   properties.insert(properties.end(), fixed.begin(), fixed.end());
-  return {};
+  addDependentDefaults(properties);
+  return file->ignored;
 }
 
 Result<std::string> readCertificates(const Settings& settings) {
@@ -119,7 +121,7 @@ Result<std::string> readCertificates(const Settings& settings) {
 }
 
 Result<void> checkRequired(const Settings& settings) {
-  if (settings.list("kafka.brokers").empty()) return invalid("kafka.brokers: expected at least one host:port");
+  if (settings.list("kafka.brokers").empty() && !settings.has("kafka.secret_properties")) return invalid(kNoBrokers);
   if (settings.list("kafka.topics").empty()) return invalid("kafka.topics: expected at least one topic");
   if (settings.string("kafka.group").empty()) {
     return invalid("kafka.group: expected the name of a consumer group that only this cluster uses");
@@ -141,14 +143,18 @@ Result<Config> Config::parse(const Settings& settings, const std::string& passwo
   if (!certificates) return certificates.error();
   auto properties = defaultProperties(settings);
   if (!password.empty()) properties.push_back({"sasl.password", password});
-  if (const auto added = addProperties(settings, properties); !added) return added.error();
+  const auto ignored = addProperties(settings, properties);
+  if (!ignored) return ignored.error();
+  if (propertyValue(properties, "bootstrap.servers").empty()) return invalid(kNoBrokers);
   return Config{.topics = settings.list("kafka.topics"),
+                .group = settings.string("kafka.group"),
                 .channel = *channel,
                 .event_header = settings.string("kafka.event_header"),
                 .starts_at_earliest = settings.string("kafka.start") == "earliest",
                 .session_timeout = settings.duration("kafka.session_timeout"),
                 .batch_records = static_cast<std::size_t>(settings.integer("kafka.max_in_flight")),
                 .properties = std::move(properties),
+                .ignored_properties = *ignored,
                 .certificates = *certificates};
 }
 

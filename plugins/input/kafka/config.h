@@ -25,13 +25,15 @@ struct Config {
   static Result<Config> parse(const Settings& settings, const std::string& password);
 
   std::vector<std::string> topics;
+  std::string group;
   ChannelTemplate channel;
   std::string event_header;
   bool starts_at_earliest = true;
   Duration session_timeout{};
   std::size_t batch_records = 1;
-  std::vector<Property> properties;  ///< later ones take precedence
-  std::string certificates;          ///< the contents of the TLS files, so that a reload can detect a change
+  std::vector<Property> properties;             ///< later ones take precedence
+  std::vector<std::string> ignored_properties;  ///< the names in `kafka.secret_properties` that have no effect
+  std::string certificates;                     ///< the contents of the TLS files, so that a reload can detect a change
 };
 
 }  // namespace sse::kafka

@@ -5,10 +5,13 @@
 #include <librdkafka/rdkafka.h>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "input/kafka/config.h"
+#include "input/kafka/inspector.h"
 #include "input/kafka/partition.h"
 #include "sse/result.h"
 
@@ -28,6 +31,11 @@ class Consumer {
     std::string metadata;
   };
   using Commits = std::map<PartitionId, Commit>;
+  /// An offset is negative if it is unknown.
+  struct Watermarks {
+    std::int64_t start = -1;
+    std::int64_t end = -1;
+  };
 
   /// Creates a consumer. Leaving the consumer group can take long if the brokers are unreachable, so releasing the last
   /// shared_ptr destroys the consumer on a separate thread. The future from `closed` becomes ready when that is done.
@@ -48,29 +56,37 @@ class Consumer {
   /// Joins the group.
   Result<void> subscribe(const std::vector<std::string>& topics);
   /// Reads these partitions, each from its `next` offset, and discards all prefetched records.
+  /// Call it only once per rebalance: librdkafka aborts the process if it has to stop a partition that is stopping.
   void assign(const Partitions& partitions);
   /// Routes the partitions' messages to `nextMessage`. Call it regularly: when `assign` restarts a partition,
   /// librdkafka removes the route at some later time.
   void route(const Partitions& partitions);
+  /// Continues at offset 0, and discards the prefetched records. The partition must have delivered a message.
+  void rewind(const PartitionId& partition);
   /// Completes the revocation of all partitions.
   void unassign();
   /// True if the group has expelled this member, which therefore cannot commit.
   [[nodiscard]] bool isAssignmentLost() const { return rd_kafka_assignment_lost(handle_) != 0; }
+  /// Returns the error that has made this consumer permanently unusable, if there is one.
+  [[nodiscard]] std::optional<std::string> fatalError() const;
   /// Commits each partition's Partition::safe, the offset before which no record is needed again. Returns true if a
-  /// commit was sent, in which case `nextEvent` later returns its result.
-  bool commit(const Partitions& partitions, const std::string& metadata);
+  /// commit was sent, in which case `nextEvent` later returns its result. See CommitMetadata for `epoch`.
+  bool commit(const Partitions& partitions, std::string_view epoch);
   /// Fetches the group's offsets. Blocks for up to five seconds. [any]
   [[nodiscard]] Result<Commits> queryCommits(const std::vector<PartitionId>& partitions) const;
-  /// Sets each value in `ends` to that partition's current end offset, if Kafka responds within a second. [any]
-  void queryEnds(std::map<PartitionId, std::int64_t>& ends) const;
-  /// Returns the partition's end offset as of the last fetch, or a negative number if it is unknown.
-  [[nodiscard]] std::int64_t endOffset(const PartitionId& partition) const;
+  /// Uses a second client, because on the consumer's connections each query would wait behind an idle fetch. [any]
+  [[nodiscard]] Inspector inspector() const { return Inspector(query_handle_); }
+  /// Like Inspector::offsetsAt, but on the connections that fetch the records. [any]
+  [[nodiscard]] Positions queryOffsets(const Positions& times) const { return Inspector(handle_).offsetsAt(times); }
+  /// Returns the partition's range of offsets as of the last fetch.
+  [[nodiscard]] Watermarks watermarks(const PartitionId& partition) const;
 
  private:
-  Consumer(rd_kafka_t* handle, int wakeup_fd);
+  Consumer(rd_kafka_t* handle, rd_kafka_t* query_handle, int wakeup_fd);
   ~Consumer();
 
   rd_kafka_t* const handle_;
+  rd_kafka_t* const query_handle_;
   const int wakeup_fd_;
   rd_kafka_queue_t* const events_;
   rd_kafka_queue_t* const messages_;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "input/kafka/partition.h"
@@ -20,8 +21,10 @@ class Monitor {
   void published() { published_.add(); }
   void skipped() { skipped_.add(); }
   void rejected(const Partition& partition, std::int64_t offset, const std::string& reason);
-  /// Reports that Kafka no longer has the offset `partition.missing_from`, so reading continues at `offset` instead.
-  void missed(const Partition& partition, std::int64_t offset);
+  /// Kafka has deleted these offsets before they were read.
+  void expired(const Partition& partition, Partition::Hole offsets);
+  /// The records before `partition.next` are not the ones that were read, so reading continues at `offset`.
+  void rewound(const Partition& partition, std::int64_t offset);
 
   /// The cluster cannot accept events. The warning lasts until `resumed`.
   void paused(const std::string& reason);
@@ -32,8 +35,14 @@ class Monitor {
   [[nodiscard]] bool hasFailed() const { return has_failed_; }
   /// A topic does not exist, or cannot be read.
   void topicFailed(const std::string& reason);
+  /// The consumer is permanently unusable.
+  void consumerFailed(const std::string& reason);
 
   void setProgress(std::size_t partitions, std::int64_t lag_records, std::int64_t lag_seconds);
+  /// Warns that `partition` does not advance. Null ends the warning.
+  void setStalled(const Partition* partition);
+  /// Warns about each topic in `faults`, until a later call leaves it out.
+  void setTables(const std::map<PartitionId, TableFault>& faults, std::size_t loading_keys);
 
  private:
   /// Always warns in /status, and logs unless `next_log` is in the future.
@@ -47,6 +56,11 @@ class Monitor {
   Gauge& partitions_;
   Gauge& lag_records_;
   Gauge& lag_seconds_;
+  Gauge& suspect_partitions_;
+  Gauge& loading_keys_;
+  StandingWarnings standing_;
+  std::map<std::string, TableFault> table_faults_;  ///< by topic
+  bool is_stalled_ = false;
   StandingWarnings pause_warning_;
   bool is_paused_ = false;
   bool has_failed_ = false;

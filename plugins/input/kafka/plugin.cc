@@ -31,7 +31,8 @@ constexpr Option kOptions[] = {
     {.key = "kafka.channel",
      .type = OptionType::String,
      .default_text = "{topic}",
-     .help = "template for a record's channel, with the placeholders {topic}, {key} and {header.NAME}"},
+     .help = "template for a record's channel, with the placeholders {topic}, {key}, {key.FIELD} and {header.NAME}; a "
+             "raw form such as {raw:key} is not percent-encoded"},
     {.key = "kafka.event_header",
      .type = OptionType::String,
      .default_text = nullptr,
@@ -96,7 +97,8 @@ constexpr Option kOptions[] = {
     {.key = "kafka.secret_properties",
      .type = OptionType::String,
      .default_text = nullptr,
-     .help = "additional librdkafka properties that contain secrets, one name=value per line",
+     .help = "additional librdkafka properties that contain secrets, one name=value per line, such as a provider's "
+             "client.properties",
      .secret = true,
      .reload = true},
 };
@@ -116,7 +118,13 @@ class Kafka final : public Input {
     auto consumer = Consumer::create(config_.properties);
     if (!consumer) return consumer.error();
     reader_ = std::make_unique<Reader>(*host_, config_, std::move(*consumer));
-    watchCredentials();
+    for (const auto& name : config_.ignored_properties) {
+      host_->log().write(
+          Level::Info, "kafka-ignored",
+          "a property in kafka.secret_properties is ignored, because the plugin sets it or does not need it",
+          {{"property", name}});
+    }
+    watchConsumer();
     return {};
   }
 
@@ -164,9 +172,13 @@ class Kafka final : public Input {
 
   /// Rereads the credential files every second while requests fail, because the credentials may have been rotated.
   /// Errors are ignored: the files may be only partly replaced, and the next call reads them again.
-  void watchCredentials() {
+  /// Also replaces a consumer that has had a fatal error.
+  void watchConsumer() {
+    if (reader_->needsConsumer() && !is_draining_) {
+      if (auto consumer = Consumer::create(config_.properties)) reader_->replaceConsumer(std::move(*consumer));
+    }
     if (reader_->isFailing()) (void)applyCredentials(settings_, password_->reread());
-    timer_ = host_->loop().after(Duration(1'000), [this] { watchCredentials(); });
+    timer_ = host_->loop().after(Duration(1'000), [this] { watchConsumer(); });
   }
 
   Host* host_ = nullptr;

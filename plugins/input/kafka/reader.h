@@ -1,16 +1,20 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <future>
 #include <memory>
-#include <string_view>
+#include <optional>
 #include <vector>
 
+#include "input/kafka/assignment.h"
 #include "input/kafka/batch.h"
 #include "input/kafka/config.h"
 #include "input/kafka/consumer.h"
 #include "input/kafka/monitor.h"
 #include "input/kafka/partition.h"
+#include "input/kafka/survey.h"
+#include "input/kafka/table_guard.h"
 #include "shared/lifetime.h"
 #include "sse/host.h"
 
@@ -40,27 +44,32 @@ class Reader {
   [[nodiscard]] std::shared_future<void> closed() const { return closed_; }
   /// True from a failed connection or request until Kafka has accepted one.
   [[nodiscard]] bool isFailing() const { return monitor_.hasFailed(); }
+  /// True if the consumer has had a fatal error, and it is time to call `replaceConsumer`.
+  [[nodiscard]] bool needsConsumer() const { return now() >= replace_at_; }
 
  private:
-  /// With the relay, the metadata of each offset commit is this prefix followed by the node's epoch.
-  static constexpr std::string_view kEpochPrefix = "sse-cluster relay ";
-
   void join();
   void step();
   void handle(rd_kafka_event_t* event);
   void handleCommit(rd_kafka_resp_err_t error);
-  void fetchOffsets(const std::vector<PartitionId>& assigned);
-  void assign(const Consumer::Commits& commits);
+  void checkFatalError();
+  void fetchOffsets(const std::shared_ptr<Assignment>& assignment);
+  void assign(const Assignment& assignment);
   [[nodiscard]] bool hasLostValues(const PartitionId& id, const Consumer::Commit& commit) const;
   void release();
   /// Fills the empty batch. Returns true if more messages may be waiting.
   bool read();
   void handle(const rd_kafka_message_t& message);
-  void addRecord(Partition& partition, const rd_kafka_message_t& message);
+  void checkHole(const PartitionId& id, Partition& partition);
+  void restartAt(Partition& partition, std::int64_t offset);
+  void addRecord(const PartitionId& id, Partition& partition, const rd_kafka_message_t& message);
   void markSafe();
   void commit();
+  void tick();
   void updateMetrics();
   void queryEnds();
+  void startSurvey();
+  void applySurvey(const Survey& survey);
   [[nodiscard]] Clock::time_point now() const { return host_.loop().now(); }
 
   Host& host_;
@@ -70,10 +79,12 @@ class Reader {
   std::shared_future<void> closed_;
   Partitions partitions_;
   Monitor monitor_;
+  TableGuard tables_;
   Batch batch_;
   Record record_{};                    ///< the record being converted; a member so that its buffers are reused
   std::optional<Lifetime> assigning_;  ///< exists while the offsets of a new assignment are being fetched
   std::optional<Lifetime> querying_ends_;
+  std::optional<Lifetime> surveying_;
   bool is_node_ready_ = false;
   bool is_cut_off_ = false;  ///< this node is cut off from its peers, so committed offsets must not advance
   bool has_log_ = false;     ///< the transport is persistent
@@ -85,6 +96,8 @@ class Reader {
   Clock::time_point lease_ends_at_ = Clock::time_point::min();
   Clock::time_point retry_at_ = Clock::time_point::min();
   Clock::time_point tick_due_at_ = Clock::time_point::min();
+  Clock::time_point survey_due_at_ = Clock::time_point::min();
+  Clock::time_point replace_at_ = Clock::time_point::max();
   std::vector<Registration> subscriptions_;
   Registration wakeup_;
   Registration timer_;

@@ -6,6 +6,7 @@ import { after, before } from 'node:test';
 import { Authority } from '../../harness/certificates.mjs';
 import { folder } from '../../harness/disk.mjs';
 import { Broker, Kafka, recordCount } from '../../harness/kafka.mjs';
+import { assertToolRecords } from '../../harness/kafka_records.mjs';
 import { reload } from '../../harness/reload.mjs';
 import { Stage, scenario } from '../../harness/stage.mjs';
 import { warns } from '../../harness/told.mjs';
@@ -180,12 +181,57 @@ scenario(
     const options = { brokers: [`localhost:${broker.securePort}`], properties: ['broker.address.family=v4'] };
     const node = await stage.node(topic.config({ kafka: { ...options, ...tls, ...sasl } }));
     const explains = async () =>
-      /Kafka 4 rejects SCRAM.*use kafka\.sasl PLAIN/.test(JSON.stringify(await node.status()));
+      /Kafka 4 rejects SCRAM.*use kafka\.sasl PLAIN.*-trixie/.test(JSON.stringify(await node.status()));
     await until(
       'it connects or explains',
       async () => (await recordCount(node, 'published')) > 0 || explains(),
       60_000,
     );
+  },
+  slow,
+);
+
+scenario(
+  "JSON from Kafka Connect and Confluent's serializer becomes a table",
+  async (stage) => assertToolRecords(stage, await kafka.topic()),
+  slow,
+);
+
+scenario(
+  "a client.properties file in Confluent Cloud's layout works, whether it is for librdkafka or for Java",
+  async (stage) => {
+    const login = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
+    for (const credentials of [
+      ['sasl.mechanisms=PLAIN', 'sasl.username=nodes', 'sasl.password=right-password'],
+      [
+        `sasl.jaas.config=${login} username='nodes' password='right-password';`,
+        'sasl.mechanism=PLAIN',
+        'client.dns.lookup=use_all_dns_ips',
+        'acks=all',
+      ],
+    ]) {
+      const topic = await kafka.topic();
+      await topic.produceNumbers(1);
+      const file = join(folder(stage), 'client.properties');
+      const connection = [
+        '# Connection',
+        `bootstrap.servers=localhost:${broker.securePort}`,
+        'security.protocol=SASL_SSL',
+      ];
+      const rest = [
+        '',
+        'session.timeout.ms=45000',
+        'schema.registry.url=https://localhost',
+        'basic.auth.user.info=a:b',
+      ];
+      writeFileSync(file, [...connection, ...credentials, ...rest].join('\r\n'));
+      const { certificate, key } = authority.issue('DNS:node');
+      const tls = { tls: true, ca_file: authority.file, client_certificate: certificate, client_key: key };
+      await stage.node(
+        topic.config({ ...latest, kafka: { brokers: undefined, secret_properties_file: file, ...tls } }),
+      );
+      await topic.commits();
+    }
   },
   slow,
 );

@@ -40,8 +40,9 @@ TEST_CASE("a template in which a value could select an unrelated channel is reje
 }
 
 TEST_CASE("a malformed placeholder is rejected") {
-  for (const char* text : {"a/{", "a/}", "a/{key", "a/{}", "a/{value}", "a/{header.}", "a/{header.x"}) {
-    CHECK(expanded(text, "k").starts_with("kafka.channel: expected {topic}, {key} or {header.NAME}"));
+  for (const char* text : {"a/{", "a/}", "a/{key", "a/{}", "a/{value}", "a/{header.}", "a/{header.x", "a/{key.}",
+                           "a/{raw:}", "a/{raw:topic}"}) {
+    CHECK(expanded(text, "k").starts_with("kafka.channel: expected {topic}, {key}, {key.FIELD} or {header.NAME}"));
   }
   CHECK_FALSE(ChannelTemplate::parse("").ok());
 }
@@ -49,6 +50,40 @@ TEST_CASE("a malformed placeholder is rejected") {
 TEST_CASE("a record without a field that the template uses has no channel") {
   CHECK(expanded("orders/{key}", "").find("with a key") != std::string::npos);
   CHECK(expanded("orders/{header.region}", "k").find("with the header region") != std::string::npos);
+}
+
+TEST_CASE("a template can use the fields of a JSON key") {
+  CHECK(expanded("o/{key.shop}/{key.id}", R"({"id":7,"shop":"a/b"})") == "o/a%2Fb/7");
+  CHECK(expanded("o/{key.user.id}", R"({"schema":null,"payload":{"user":{"id":-1}}})") == "o/-1");
+  CHECK(expanded("o/{key.payload}", R"({"schema":{"type":"int32"},"payload":5})") == "o/5");
+  CHECK(expanded("o/{key.id}", R"({"id":18446744073709551615})") == "o/18446744073709551615");
+  CHECK(expanded("o/{key}", R"({"id":2})") == "o/%7B%22id%22%3A2%7D");
+}
+
+TEST_CASE("a key field that does not identify a row is rejected") {
+  for (const char* key : {"7", "{", "{}", R"({"id":null})", R"({"id":""})", R"({"id":[1]})", R"({"id":1.5})",
+                          R"({"id":18446744073709551616})"}) {
+    CHECK(expanded("o/{key.id}", key).starts_with("kafka.channel: expected a JSON key with the field id, but"));
+  }
+  const auto nested = R"({"id":)" + std::string(100'000, '[') + std::string(100'000, ']') + '}';
+  CHECK(expanded("o/{key.id.x}", nested).ends_with("the field is missing"));
+}
+
+TEST_CASE("a raw placeholder inserts a user ID unchanged") {
+  for (const char* user : {"ann+1@example.com", "auth0|123", "urn:a", "a%2Fb", "用户"}) {
+    CHECK(expanded("用户/{raw:key}", user) == std::string("用户/") + user);
+  }
+  CHECK(expanded("u/{raw:header.tenant}/{raw:key.id}", R"({"id":"a@b"})", "x|y") == "u/x|y/a@b");
+}
+
+TEST_CASE("a raw value cannot select the channel of another user") {
+  for (const char* key : {"ann/inbox", "ann:inbox", "ann#", "*", "a\n"}) {
+    CHECK(expanded("user:{raw:key}#state", key).find("could select another channel") != std::string::npos);
+  }
+  CHECK(expanded("u/{raw:key.id}", R"({"id":"a\u002fb"})").find("could select another channel") != std::string::npos);
+  for (const char* text : {"{raw:key}", "user-{raw:key}", "u/{raw:key}é{header.tenant}"}) {
+    CHECK(expanded(text, "k").find("expected a separator") != std::string::npos);
+  }
 }
 
 }  // namespace

@@ -1,0 +1,31 @@
+#include "input/kafka/assignment.h"
+
+#include <set>
+#include <utility>
+
+namespace sse::kafka {
+
+Result<void> Assignment::query(const Consumer& consumer) {
+  std::set<PartitionId> wanted(partitions.begin(), partitions.end());
+  for (auto& [topic, table] : tables) {
+    const auto count = consumer.inspector().partitionCount(topic);
+    if (!count) return count.error();
+    table.partition_count = *count;
+    table.is_new = *count > 0;
+    for (std::int32_t number = 0; number < table.partition_count; ++number) wanted.insert({topic, number});
+  }
+  auto found = consumer.queryCommits({wanted.begin(), wanted.end()});
+  if (!found) return found.error();
+  commits = std::move(*found);
+  for (const auto& [id, commit] : commits) {
+    if (commit.offset >= 0 && tables.contains(id.topic)) tables[id.topic].is_new = false;
+  }
+  Positions times;
+  for (const auto& id : partitions) {
+    if (tables.contains(id.topic) && tables[id.topic].is_new) times[id] = RD_KAFKA_OFFSET_BEGINNING;
+  }
+  starts = consumer.inspector().offsetsAt(times);
+  return {};
+}
+
+}  // namespace sse::kafka

@@ -1,0 +1,81 @@
+// input/kafka with librdkafka's mock cluster: the records, user IDs and files that other tools produce.
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { mockTopic, recordCount } from '../../harness/kafka.mjs';
+import { assertToolRecords } from '../../harness/kafka_records.mjs';
+import { signed } from '../../harness/mercure.mjs';
+import { scenario } from '../../harness/stage.mjs';
+import { bearer } from '../../harness/tokens.mjs';
+import { warns } from '../../harness/told.mjs';
+import { have, latest } from '../../harness/values.mjs';
+
+const slow = { seconds: 120 };
+
+describe('input/kafka', { concurrency: 4 }, () => {
+  scenario(
+    "JSON from Kafka Connect and Confluent's serializer becomes a table",
+    async (stage) => assertToolRecords(stage, await mockTopic(stage)),
+    slow,
+  );
+
+  scenario(
+    'with {raw:key}, each user receives their own records and no others',
+    async (stage) => {
+      const topic = await mockTopic(stage);
+      const users = ['ann@example.com', 'ann%40example.com', 'auth0|123', 'a%2Fb', '名'.repeat(30)];
+      await topic.produce(['a/b', ...users].map((key) => ({ key, value: key })));
+      const secret = 'a secret for the tokens of this test';
+      const node = await stage.node(
+        topic.config({ auth: ['jwt'], jwt: { secret }, kafka: { channel: 'users/{raw:key}' } }),
+      );
+      await topic.commits(users.length + 1);
+      for (const sub of users) {
+        const headers = bearer(signed({ sub, sse: { subscribe: ['users/{sub}'] } }, 'JWT', secret));
+        const path = `/subscribe/users/${encodeURIComponent(sub)}?last_event_id=earliest`;
+        assert.deepEqual(await (await stage.subscribe(node, path, { headers })).take(1), [sub]);
+      }
+      await node.logged(/kafka-rejected.*could select another channel/);
+    },
+    slow,
+  );
+
+  scenario(
+    'binary raw keys and binary values without framing are rejected',
+    async (stage) => {
+      const topic = await mockTopic(stage);
+      await topic.produce([
+        { key: [255], value: '1' },
+        { key: [255] },
+        { key: 'a', value: [8, 150, 1] },
+        { key: 'a', value: [8, 3], headers: { __value_schema_id: 'id' } },
+        { key: 'b', value: '{}', headers: { __value_schema_id: 'id' } },
+      ]);
+      const node = await stage.node(topic.config({ ...latest, kafka: { channel: 's/{raw:key}' } }));
+      await topic.commits(5);
+      await have(node, { 's/b': '{}' });
+      assert.equal(await recordCount(node, 'published'), 1);
+      await warns(node, /kafka-rejected/, /Avro and Protobuf are not decoded/);
+    },
+    slow,
+  );
+
+  scenario(
+    'a properties file can name the brokers, but cannot replace the group',
+    async (stage) => {
+      const topic = await mockTopic(stage);
+      await topic.produceNumbers(1);
+      const lines = [
+        '# Connection',
+        `bootstrap.servers = ${topic.kafka.address}`,
+        'group.id=other',
+        'message.max.bytes=8000000',
+      ];
+      const node = await stage.node(
+        topic.config({ kafka: { brokers: undefined, secret_properties: lines.join('\n') } }),
+      );
+      await topic.commits();
+      await node.logged(/kafka-ignored.*group\.id/);
+    },
+    slow,
+  );
+});
