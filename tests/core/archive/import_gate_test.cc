@@ -17,10 +17,11 @@ namespace {
 /// Counts the events that are appended. It responds only to `catchUp`, when the test calls `caught_up`.
 struct CountingLog final : publish::EventLog {
   void append(std::vector<Append> appends) override { appended += appends.size(); }
-  void beforeLast(std::vector<std::string>, std::size_t, std::function<void(std::optional<std::uint64_t>)>) override {}
-  void reaches(std::uint64_t, std::function<void(bool)>) override {}
-  void keepsAfter(std::uint64_t, std::function<void(std::optional<bool>)>) override {}
-  void recover(std::vector<std::string>, std::function<void(bool)>) override {}
+  void beforeLast(std::vector<std::string>, std::size_t, std::function<void(std::optional<std::uint64_t>)>,
+                  channel::Requester) override {}
+  void reaches(std::uint64_t, std::function<void(bool)>, channel::Requester) override {}
+  void keepsAfter(std::uint64_t, std::function<void(std::optional<bool>)>, channel::Requester) override {}
+  void recover(std::vector<std::string>, std::function<void(bool)>, channel::Requester) override {}
   void catchUp(std::function<void(bool)> done) override { caught_up = std::move(done); }
 
   std::size_t appended = 0;

@@ -28,10 +28,11 @@ struct ReadyLog final : publish::EventLog {
       done(std::move(submissions));
     }
   }
-  void beforeLast(std::vector<std::string>, std::size_t, std::function<void(std::optional<std::uint64_t>)>) override {}
-  void reaches(std::uint64_t, std::function<void(bool)>) override {}
-  void keepsAfter(std::uint64_t, std::function<void(std::optional<bool>)>) override {}
-  void recover(std::vector<std::string>, std::function<void(bool)>) override {}
+  void beforeLast(std::vector<std::string>, std::size_t, std::function<void(std::optional<std::uint64_t>)>,
+                  channel::Requester) override {}
+  void reaches(std::uint64_t, std::function<void(bool)>, channel::Requester) override {}
+  void keepsAfter(std::uint64_t, std::function<void(std::optional<bool>)>, channel::Requester) override {}
+  void recover(std::vector<std::string>, std::function<void(bool)>, channel::Requester) override {}
   void catchUp(std::function<void(bool)>) override { calls += "catch up, "; }
 
   std::uint64_t stored = 0;
