@@ -105,7 +105,7 @@ scenario(
     const peak = readFileSync(`/proc/${node.program.child.pid}/status`, 'utf8').match(/VmHWM:\s*(\d+)/)[1] / 1024;
     assert.ok(peak < 250, `${peak} MiB`);
   },
-  slow,
+  { seconds: 600 },
 );
 
 scenario(
@@ -228,6 +228,7 @@ scenario(
     await topic.commits(10);
     await unnoticedBy(node, () => recreate(topic).then(() => write(topic, range(1, 20), 'new', timestamp)));
     await topic.commits(20);
+    assert.equal((await valuesOf(node))['s/1'], 'old');
     await remove(node, 's/19');
     await set(node, 's/20', 'wrong');
     await repair([node], topic, tableOf(range(1, 20), 'new'));
