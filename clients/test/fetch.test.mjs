@@ -71,11 +71,14 @@ describe('a response', { concurrency: true }, () => {
     await run.delivers('finally', reading);
   });
 
-  scenario('replaces a dead connection without waiting for heartbeats', async (stage) => {
-    const run = await startResponse(stage, { config: { stream: { heartbeat: '10m' } } });
-    await run.delivers('before');
+  scenario('replaces a dead connection without waiting for heartbeats, or reading evicted events', async (stage) => {
+    const config = { stream: { heartbeat: '10m', backlog_bytes: '64KiB' }, grow: { max_bytes: '64KiB' } };
+    const run = await startResponse(stage, { config });
+    for (const letter of 'abcde') await run.delivers(letter.repeat(20_000));
     run.link.hold();
     await run.delivers('after');
+    run.model.close();
+    await assert.rejects(run.readAgain(), { name: 'Lost' });
   });
 
   scenario('outlasts its tokens', async (stage) => {
@@ -101,16 +104,6 @@ describe('a response', { concurrency: true }, () => {
     run.model.enqueue('data: b\n\n');
     run.model.close();
     assert.equal(await run.readAgain(), 'data: a\n\ndata: b\n\n');
-  });
-
-  scenario('can have 40,000 events, and leaves no listener on its signal', async (stage) => {
-    const run = await startResponse(stage);
-    const text = Array.from({ length: 40_000 }, (_, n) => `data: ${n}\n\n`).join('');
-    run.model.enqueue(text);
-    run.model.close();
-    const { signal } = new AbortController();
-    assert.ok((await (await run.fetch.resume(run.channel, { signal })).text()) === text);
-    assert.deepEqual(getEventListeners(signal, 'abort'), []);
   });
 
   scenario('throws Stopped after a stop, which cancels the model and is no backend error', async (stage) => {
@@ -153,6 +146,19 @@ describe('a response', { concurrency: true }, () => {
   });
 });
 
+const manyEvents = process.env.SSE_WHOLE ? 40_000 : 2000;
+
+// This test keeps the event loop busy, so concurrent tests would time out.
+scenario(`a response can have ${manyEvents} events, and leaves no listener on its signal`, async (stage) => {
+  const run = await startResponse(stage);
+  const text = Array.from({ length: manyEvents }, (_, n) => `data: ${n}\n\n`).join('');
+  run.model.enqueue(text);
+  run.model.close();
+  const { signal } = new AbortController();
+  assert.ok((await (await run.fetch.resume(run.channel, { signal })).text()) === text);
+  assert.deepEqual(getEventListeners(signal, 'abort'), []);
+});
+
 const event = (id, data) => `: channel run\n: identity ${id}\nid: ${id}\ndata: ${data}\n\n`;
 const end = (id, outcome = 'done') => `: identity ${id}\nid: ${id}\nevent: end\ndata: {}\n: ended ${outcome}\n\n`;
 const gap = 'event: gap\ndata: {"channel":"run"}\n\n';
@@ -190,6 +196,31 @@ describe('after a reconnection', { concurrency: true }, () => {
     });
   }
 });
+
+// The first connection delivers 800 events. The writer's next node has only `kept` of them, and is sent the rest again.
+const failovers = {
+  'a failover late in a long run does not read its beginning again': { kept: 790, readsFromStart: 1 },
+  'a failover to a node that lags far behind repeats no event': { kept: 10, readsFromStart: 2 },
+};
+
+for (const [name, { kept, readsFromStart }] of Object.entries(failovers)) {
+  scenario(name, async (stage) => {
+    const numbers = Array.from({ length: 810 }, (_, i) => i + 1);
+    // The events are identical, so the checksum cannot reveal a wrong position.
+    const before = numbers.slice(0, 800).map((n) => event(`${n}-a`, 'x'));
+    const after = [...numbers.map((n) => event(n <= kept ? `${n}-a` : `${n}-b`, 'x')), end('900-b')];
+    const starts = [];
+    const node = await serve(stage, ({ url }, response) => {
+      if (url.startsWith('/events')) return response.end('{"events":[]}');
+      const start = Number(/last_event_id=(\d+)/.exec(url)?.[1] ?? 0);
+      const events = starts.push(start) === 1 ? before : after.slice(Math.min(start, kept));
+      response.writeHead(200, streamType).end(events.join(''));
+    });
+    const text = await (await resumableFetch({ node: urlOf(node) }).resume('run')).text();
+    assert.equal(text.match(/data: x/g).length, numbers.length);
+    assert.equal(starts.filter((start) => start < 200).length, readsFromStart);
+  });
+}
 
 scenario('a slow consumer slows the download, and cancelling closes the connection', async (stage) => {
   const total = 2000;

@@ -12,20 +12,35 @@ import { runStatus } from './run_status.mjs';
 const kPassDelaysMs = [0, 500, 1000, 2000];
 /** How long a stream may deliver no event before the run's status is checked. */
 const kIdleMs = 3000;
+/** How many of the further passes begin at a recent position. The others begin with the run's first event. */
+const kPassesBeforeRestart = 3;
+/** The distance between checkpoints. It is several seconds of a model's output, and more than a peer usually lacks. */
+const kCheckpointEvents = 256;
+
+/** @typedef {Pick<ReadEvent, 'identity' | 'connection'>} Origin */
+
+/**
+ * The point after an event. `count`, `checksum` and `seen` cover the whole run up to there.
+ * @typedef {{ id?: string, identity?: Vector, count: number, checksum: number, seen: Vector }} Position
+ */
+
+/** @type {Position} */
+const kBeginning = { count: 0, checksum: 0, seen: {} };
 
 /**
  * Yields each event of one run once and in order, as an SSE block, or throws.
  *
- * A *pass* reads the run from its beginning, and resumes when its connection breaks. If there is any doubt that the
- * stream continues exactly where it was, a new pass begins, which skips the events that were already delivered. Only
- * their number and checksum are kept.
+ * A *pass* reads the run from one position, and resumes when its connection breaks. If there is any doubt that the
+ * stream continues exactly where it was, a new pass begins further back, and skips the events that were already
+ * delivered. Only their number and checksum are kept.
  */
 export class RunReader {
   #nodes;
   #channel;
   #retryMs;
   #signal;
-  #delivered = { count: 0, checksum: 0 };
+  #delivered = kBeginning;
+  #checkpoints = { older: kBeginning, newer: kBeginning };
   /** The number of passes that have failed since the last new event. */
   #failures = 0;
 
@@ -44,49 +59,74 @@ export class RunReader {
   async *blocks() {
     // The first connection gives up sooner, because its failure usually means a wrong URL or CORS setting.
     let connectMs = Math.min(this.#retryMs, this.#nodes.retryTimeoutMs);
+    let start = kBeginning;
     for (;;) {
-      const error = yield* this.#pass(connectMs);
+      const error = yield* this.#pass(start, connectMs);
       this.#signal.throwIfAborted();
       if (!error) return;
       if (this.#failures === kPassDelaysMs.length) throw error;
       if (this.#failures > 0) this.#nodes.leave(this.#nodes.current);
+      start = this.#startAfter(error);
       await sleep(kPassDelaysMs[this.#failures++], this.#signal);
       connectMs = this.#retryMs;
     }
   }
 
   /**
+   * Goes back no further than necessary, because a long run is slow to read again, and may have lost its beginning.
+   * @param {Error} error `Unavailable` if the stream has only stalled.
+   */
+  #startAfter(error) {
+    if (this.#failures >= kPassesBeforeRestart) return kBeginning;
+    return error instanceof Unavailable ? this.#delivered : this.#checkpoints.older;
+  }
+
+  /**
    * Returns nothing if the run is complete, and an error if another pass may succeed. It throws permanent errors.
+   * @param {Position} start
    * @param {number} connectMs
    * @returns {AsyncGenerator<string, Error | undefined, void>}
    */
-  async *#pass(connectMs) {
-    const read = { count: 0, checksum: 0 };
-    for await (const event of this.#consecutiveEvents(connectMs)) {
+  async *#pass(start, connectMs) {
+    let { count, checksum } = start;
+    const seen = { ...start.seen };
+    for await (const event of this.#consecutiveEvents(start, seen, connectMs)) {
       if (event instanceof Error) return event;
-      if (event.ended) return read.count < this.#delivered.count ? this.#replaced() : undefined;
+      if (event.ended) return count < this.#delivered.count ? this.#replaced() : undefined;
       const block = blockOf(event);
-      read.count += 1;
-      read.checksum = extendChecksum(read.checksum, block);
-      if (read.count === this.#delivered.count && read.checksum !== this.#delivered.checksum) return this.#replaced();
-      if (read.count <= this.#delivered.count) continue;
-      this.#delivered = { ...read };
-      this.#failures = 0;
+      count += 1;
+      checksum = extendChecksum(checksum, block);
+      if (count === this.#delivered.count && checksum !== this.#delivered.checksum) return this.#replaced();
+      if (count <= this.#delivered.count) continue;
+      this.#advance({ count, checksum, seen: { ...seen }, id: event.id, identity: event.identity });
       yield block;
     }
     return this.#lost('some of its events have expired or are missing; load the saved response instead');
   }
 
+  /** @param {Position} next */
+  #advance(next) {
+    const { newer } = this.#checkpoints;
+    const isDue = next.count - newer.count > kCheckpointEvents;
+    // A pass could not begin between two epochs; see `mayRepeatBytes`.
+    if (isDue && epochOf(this.#delivered) === epochOf(next)) {
+      this.#checkpoints = { older: newer, newer: this.#delivered };
+    }
+    this.#delivered = next;
+    this.#failures = 0;
+  }
+
   /**
    * Yields the run's events for as long as they are certain to be consecutive, or an error if the stream has stalled.
+   * @param {Position} start
+   * @param {Vector} seen It is extended with each event.
    * @param {number} retryMs
    */
-  async *#consecutiveEvents(retryMs) {
-    const events = readEvents(this.#nodes, [this.#channel], { withOrigin: true, retryMs, signal: this.#signal });
-    /** @type {Vector} */
-    const seen = {};
-    /** @type {ReadEvent | undefined} */
-    let previous;
+  async *#consecutiveEvents(start, seen, retryMs) {
+    const options = { lastEventId: start.id, withOrigin: true, retryMs, signal: this.#signal };
+    const events = readEvents(this.#nodes, [this.#channel], options);
+    /** @type {Origin | undefined} */
+    let previous = start === kBeginning ? undefined : start;
     let hasGap = false;
     try {
       for (let event; (event = await this.#nextUnlessStalled(events, seen));) {
@@ -168,13 +208,15 @@ export class RunReader {
 /**
  * A writer that moves to another relay node resends the bytes that this node lacks, and they get new identities. A node
  * removes such duplicates within one stream, but cannot always know what a reader has received from a different node.
- * @param {ReadEvent} previous
- * @param {ReadEvent} next
+ * @param {Origin} previous
+ * @param {Origin} next
  */
 function mayRepeatBytes(previous, next) {
-  const epochOf = (/** @type {ReadEvent} */ { identity = {} }) => Object.keys(identity)[0];
   return previous.connection !== next.connection && epochOf(previous) !== epochOf(next);
 }
+
+/** @param {Origin} origin */
+const epochOf = ({ identity = {} }) => Object.keys(identity)[0];
 
 /**
  * The block has no `id:` line. TanStack AI would conclude that the backend can resume, and call it again after an error.
