@@ -8,6 +8,8 @@ import { Changes } from './server/changes.mjs';
 /** @import { Publisher, PublisherOptions } from './index.mjs' */
 
 const OPTION_NAMES = ['node', 'token', 'withCredentials'];
+/** Browsers often have a wrong clock, and a user cannot wait a minute for an abandoned request to expire. */
+const MAX_EXTRA_HOLD_MS = 2000;
 
 /**
  * Publishes with a page's credentials. The retries and the order of calls are those of the server SDK.
@@ -21,10 +23,11 @@ export function createPublisher(options = {}) {
   warnOfMistakes([], options, OPTION_NAMES);
   const node = new URL('.', nodeUrl(browser, options.node)).href;
   const waitsForPeers = true;
-  const changes = new Changes(new PageNodes({ ...options, node }), waitsForPeers);
+  const changes = new Changes(new PageNodes({ ...options, node }), waitsForPeers, MAX_EXTRA_HOLD_MS);
   return {
     async publish(channel, data, settings) {
       const { event, id, text, key, retryTimeout } = checkOptions('publish', settings, arguments.length);
+      checkEvent(channel, data, text);
       const retryMs = millisecondsOf('retryTimeout', retryTimeout);
       const publication = { channel, event, id, [text ? 'text' : 'data']: data };
       const result = await publishOne(changes, publication, { key, retryMs });
@@ -32,4 +35,18 @@ export function createPublisher(options = {}) {
       return result;
     },
   };
+}
+
+/**
+ * A node would report these mistakes as a missing permission, because an invalid event names no channel.
+ * @param {unknown} channel
+ * @param {unknown} data
+ * @param {boolean} [text]
+ */
+function checkEvent(channel, data, text) {
+  if (typeof channel !== 'string') throw new TypeError(`publish: expected a channel name, got ${typeOf(channel)}`);
+  if (text && typeof data !== 'string') {
+    throw new TypeError(`publish: expected a string with the option text, got ${typeOf(data)}`);
+  }
+  if (data === undefined) throw new TypeError('publish: expected data, got undefined; pass null if there is none');
 }

@@ -4,7 +4,7 @@ import test, { mock } from 'node:test';
 import { DenyFile, denyConfig, tokenOf } from '../../../tests/harness/bans.mjs';
 import { scenario } from '../../../tests/harness/stage.mjs';
 import { bearer } from '../../../tests/harness/tokens.mjs';
-import { until } from '../../../tests/harness/wait.mjs';
+import { until, within } from '../../../tests/harness/wait.mjs';
 import { publisher } from '../src/index.mjs';
 
 /** Starts a node. `delivered(last)` returns the data of all events of the channel `chat`, once `last` has arrived. */
@@ -44,6 +44,30 @@ scenario('calls that are not awaited arrive once and in order, although a respon
   assert.deepEqual(await delivered('200'), [...numbers, 200].map(String));
 });
 
+scenario(
+  'a clock that is an hour ahead does not block the call after a failed request',
+  async (stage) => {
+    const { node, delivered } = await start(stage);
+    const { publish } = publisher({ node, token: tokenOf('anna') });
+    const { now } = Date;
+    stage.defer(() => mock.restoreAll());
+    mock.method(Date, 'now', () => now() + 3_600_000);
+    mock.method(globalThis, 'fetch', () => Promise.reject(new TypeError('Failed to fetch')), { times: 1 });
+    await publish('chat', 1);
+    await within('the next call is published', publish('chat', 2), 40_000);
+    assert.deepEqual(await delivered('2'), ['1', '2']);
+  },
+  { seconds: 90 },
+);
+
+scenario('mistakes in the arguments are not reported as missing permissions', async (stage) => {
+  const { node } = await start(stage);
+  const { publish } = publisher({ node, token: tokenOf('anna', { sse: { publish: ['chat'] } }) });
+  await assert.rejects(publish(undefined, 1), /TypeError: publish: expected a channel name/);
+  await assert.rejects(publish('chat', undefined, { event: 'typing' }), /TypeError: publish: expected data/);
+  await assert.rejects(publish('chat', {}, { text: true }), /TypeError: publish: expected a string/);
+});
+
 scenario('more calls than the burst of the rate limit are all published, in order', async (stage) => {
   const { node, delivered } = await start(stage, { limits: { user_rate: 10, user_burst: 10 } });
   const { publish } = publisher({ node, token: tokenOf('anna') });
@@ -65,6 +89,15 @@ for (const [problem, claims] of Object.entries(staleClaims)) {
     assert.equal(calls, 2);
   });
 }
+
+scenario('an error page that the token function has returned is not reused', async (stage) => {
+  const { node, delivered } = await start(stage);
+  const results = ['<html>\r\n<h1>502 Bad Gateway</h1>\r\n</html>', tokenOf('anna')];
+  const { publish } = publisher({ node, token: () => results.shift() });
+  await assert.rejects(publish('chat', 1), { name: 'Denied' });
+  await publish('chat', 2);
+  assert.deepEqual(await delivered('2'), ['2']);
+});
 
 scenario('a call is denied if a fresh token is rejected too', async (stage) => {
   const { node } = await start(stage);

@@ -1,3 +1,4 @@
+import { Denied } from '../server/errors.mjs';
 import { Nodes } from '../server/nodes.mjs';
 /** @import { Call } from '../server/nodes.mjs' */
 /** @import { TransportOptions } from './index.mjs' */
@@ -26,11 +27,23 @@ export class PageNodes extends Nodes {
    * @param {Call} call
    */
   async open(url, call) {
-    const response = await super.open(url, call);
+    const response = await this.#openOnce(url, call);
     if (!this.#tokens || (response.status !== 401 && response.status !== 403)) return response;
     void response.body?.cancel().catch(() => {});
     this.#tokens.clear();
-    return super.open(url, call);
+    return this.#openOnce(url, call);
+  }
+
+  /**
+   * @param {string} url
+   * @param {Call} call
+   */
+  #openOnce(url, call) {
+    return super.open(url, call).catch((error) => {
+      // The token function has returned something other than a token, such as a proxy's error page.
+      if (error instanceof Denied) this.#tokens?.clear();
+      throw error;
+    });
   }
 }
 

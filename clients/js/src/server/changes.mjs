@@ -9,7 +9,6 @@ import { Ordering } from './ordering.mjs';
 
 /** An attempt's deadline comes this long before its timeout, which leaves time for the response. */
 const kResponseMs = 1000;
-/** The limit on how much longer the next call waits if a deadline was calculated from a clock that was ahead. */
 const kMaxExtraHoldMs = 60_000;
 
 /**
@@ -20,16 +19,19 @@ const kMaxExtraHoldMs = 60_000;
 export class Changes {
   #nodes;
   #ordering;
+  #maxExtraHoldMs;
   #clock = new NodeClock();
 
   /**
    * @param {Nodes} nodes
    * @param {boolean} waitsForPeers
+   * @param {number} maxExtraHoldMs How much longer the next call may wait if a deadline came from a clock that was ahead.
    */
-  constructor(nodes, waitsForPeers) {
+  constructor(nodes, waitsForPeers, maxExtraHoldMs = kMaxExtraHoldMs) {
     /** The query parameters for every publish and removal. Nodes up to version 0.3.0 ignore `wait`. */
     this.query = /** @type {Record<string, string>} */ (waitsForPeers ? { wait: 'brief' } : {});
     this.#nodes = nodes;
+    this.#maxExtraHoldMs = maxExtraHoldMs;
     this.#ordering = new Ordering(nodes.retryTimeoutMs);
   }
 
@@ -106,7 +108,7 @@ export class Changes {
    */
   #updateHold(turn) {
     for (const { until, offsetMs } of turn.abandoned) {
-      const aheadMs = Math.min(Math.max(offsetMs - this.#clock.offsetMs, 0), kMaxExtraHoldMs);
+      const aheadMs = Math.min(Math.max(offsetMs - this.#clock.offsetMs, 0), this.#maxExtraHoldMs);
       turn.holdUntil = Math.max(turn.holdUntil, until + aheadMs);
     }
   }
