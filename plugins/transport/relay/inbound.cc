@@ -232,6 +232,7 @@ void Inbound::warnOfLag(Clock::time_point now) {
   if (lag(now) < kWarningLag) return endLagWarning();
   if (next_lag_warning_ && now < *next_lag_warning_) return;
   if (next_lag_warning_) {
+    has_warned_of_lag_ = true;
     hub_.host.bus().publish(Warned{kLagWarning,
                                    "this node is more than a second behind a peer, so its subscribers receive events "
                                    "late; check the network and the CPU of both nodes",
@@ -241,7 +242,7 @@ void Inbound::warnOfLag(Clock::time_point now) {
 }
 
 void Inbound::endLagWarning() {
-  if (next_lag_warning_) hub_.host.bus().publish(WarningEnded{kLagWarning, theirs_.name});
+  if (std::exchange(has_warned_of_lag_, false)) hub_.host.bus().publish(WarningEnded{kLagWarning, theirs_.name});
   next_lag_warning_.reset();
 }
 

@@ -132,7 +132,8 @@ class Inbound : public LinkOwner {
   ValuePass values_;
   ReceiveLag lag_;
   std::optional<Clock::time_point> next_lag_warning_;  // set while the link lags
-  std::optional<PresenceChange> partial_list_;         // collects a full presence list until its last frame arrives
+  bool has_warned_of_lag_ = false;
+  std::optional<PresenceChange> partial_list_;  // collects a full presence list until its last frame arrives
   Ack handed_;
   std::uint64_t acked_ = 0;  // the event count in the last Ack
 };
