@@ -44,7 +44,7 @@ LABEL org.opencontainers.image.title="sse-cluster" \
       org.opencontainers.image.description="A clustered Server-Sent Events broker" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}" \
-      org.opencontainers.image.licenses="MIT AND BSD-2-Clause AND BSL-1.0 AND LicenseRef-Debian-packages" \
+      org.opencontainers.image.licenses="MIT AND BSD-2-Clause AND BSL-1.0 AND Unicode-3.0 AND LicenseRef-Debian-packages" \
       org.opencontainers.image.base.name="${BASE}"
 COPY --from=build /run.list /tmp/run.list
 RUN apt-get update -qq && \

@@ -85,6 +85,15 @@ function(add_conda_packages)
   endforeach()
 endfunction()
 
+# The tables of the filter `schema`, which are in our source tree.
+function(add_unicode_data)
+  set(folder ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/../plugins/filter/schema)
+  file(STRINGS ${folder}/unicode_tables.h credit REGEX "Unicode Character Database")
+  string(REGEX MATCH "[0-9]+\\.[0-9]+" version "${credit}")
+  file(COPY_FILE ${folder}/unicode-license.txt ${documents}/licences/unicode-data)
+  add_component(unicode-data ${version} Unicode-3.0 "pkg:generic/unicode-data@${version}")
+endfunction()
+
 # Each is one file with the name that it is asked for by: wheels and npm's packages cannot hold links.
 function(add_shared_libraries)
   file(GET_RUNTIME_DEPENDENCIES EXECUTABLES ${executable} RESOLVED_DEPENDENCIES_VAR needed
@@ -141,6 +150,7 @@ add_archives()
 add_debian_package("${sysroot}" */boost/version.hpp)
 add_debian_package("${sysroot}" */nlohmann/json.hpp)
 add_header_package(${valijson_documents})
+add_unicode_data()
 if(cxx_runtime)
   add_conda_packages()
 endif()

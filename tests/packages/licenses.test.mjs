@@ -9,7 +9,7 @@ import { folder, kafka, node, packageTest, postgres, released, sdk, tarball, tol
 
 const read = (...parts) => readFileSync(join(...parts), 'utf8');
 const components = () => JSON.parse(read(tarball().replace(/tar\.gz$/, 'cdx.json'))).components;
-const sourceOf = ({ purl }) => new URL(purl).searchParams.get('upstream');
+const sourceOf = ({ name, purl }) => new URL(purl).searchParams.get('upstream') ?? name;
 const termsOf = ({ licenses }) => licenses[0].expression.split(' AND ');
 
 function assertCovers(expression, libraries) {
@@ -38,7 +38,7 @@ function compiledIn() {
   const sources = told('dpkg-query', ['--show', '--showformat', '${source:Package}\n', ...shared]).split('\n');
   const libraries = components().filter((each) => each.name.endsWith('-dev') && !sources.includes(sourceOf(each)));
   assert.ok(libraries.some(({ name }) => name === 'nlohmann-json3-dev'));
-  return libraries;
+  return [...libraries, components().find(({ name }) => name === 'unicode-data')];
 }
 
 packageTest('the SBOM has a license from packaging/licenses.txt for each library', () => {

@@ -58,7 +58,7 @@ sys.exit(v.JsonStrictValidator(s.SchemaVersion.V1_6).validate_str(sys.stdin.read
   const ownerOf = (file) => told('dpkg-query', ['--search', `*-linux-gnu/${file}`]).split(':')[0];
   const shared = readdirSync(join(at, 'lib/sse-cluster/runtime')).filter((file) => !/^lib(stdc|gcc)/.test(file));
   const others = ['libstdcxx', 'libgcc', 'libnghttp2-dev', 'libre2-dev', 'libsqlitecpp-dev', 'nlohmann-json3-dev'];
-  others.push('libvalijson-dev');
+  others.push('libvalijson-dev', 'unicode-data');
   for (const name of [...shared.map(ownerOf), ...others]) assert.ok(names.includes(name), name);
   for (const name of [...names, 'common-licenses/LGPL-3', 'common-licenses/Apache-2.0'])
     assert.match(readFileSync(join(at, 'share/doc/sse-cluster/licences', name), 'utf8'), /copyright/i, name);

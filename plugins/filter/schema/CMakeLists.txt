@@ -18,3 +18,7 @@ set(documents ${prefix}/share/doc/libvalijson-dev)
 install(FILES ${documents}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/sse-cluster/valijson COMPONENT runtime
   OPTIONAL)
 install(CODE "set(valijson_documents \"${documents}\")" COMPONENT runtime) # for cmake/Bundle.cmake
+
+# So does the license of the data in unicode_tables.h.
+install(FILES unicode-license.txt DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/sse-cluster/unicode-data RENAME copyright
+  COMPONENT runtime)
