@@ -5,6 +5,7 @@
 #include <cctype>
 #include <map>
 #include <re2/re2.h>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,6 +18,9 @@ struct RegexAutomaton::Program {
   struct CharacterSet {
     std::unique_ptr<const RE2> regex;
     std::bitset<128> ascii;  ///< the results of `regex` for ASCII
+    /// All members sort between these two, which rules out most characters without running `regex`.
+    std::string lowest;
+    std::string highest;
   };
   struct State {
     /// Alternatives continues at both `next` and `other`. Sequence and Repetition need no states of their own.
@@ -54,6 +58,8 @@ class NfaBuilder {
 
  private:
   using Kind = RegexNode::Kind;
+  using Sequence = std::span<const RegexNode>;
+  static constexpr int kMaxSharedCharacters = 8;
   /// Maximum size of the syntax tree with all counted repetitions expanded.
   static constexpr std::size_t kMaxNodes = 20'000;
 
@@ -82,14 +88,13 @@ class NfaBuilder {
     if (!error_.empty()) return next;
     const auto& children = node.children;
     switch (node.kind) {
-      case Kind::Sequence:
-        for (std::size_t i = 0; i < children.size(); ++i)
-          next = build(children[backward ? i : children.size() - 1 - i], next, backward);
-        return next;
+      case Kind::Sequence: return buildSequence(children, next, backward);
       case Kind::Alternatives: {
-        auto first = build(children[0], next, backward);
-        for (std::size_t i = 1; i < children.size(); ++i) first = either(first, build(children[i], next, backward));
-        return first;
+        std::vector<Sequence> branches;
+        branches.reserve(children.size());
+        for (const auto& child : children) branches.emplace_back(child.children);
+        nodes_ += branches.size();
+        return buildAlternatives(branches, next, backward, 0);
       }
       case Kind::Repetition: return buildRepetition(node, next, backward);
       case Kind::Character: return add({.kind = node.kind, .next = next, .characters = &setFor(node.characters)});
@@ -98,6 +103,34 @@ class NfaBuilder {
         return add({node.kind, node.negated, next, passFor(children[0], node.kind == Kind::Lookahead)});
       default: return add({node.kind, node.negated, next});
     }
+  }
+
+  std::size_t buildSequence(Sequence nodes, std::size_t next, bool backward) {
+    for (std::size_t i = 0; i < nodes.size(); ++i)
+      next = build(nodes[backward ? i : nodes.size() - 1 - i], next, backward);
+    return next;
+  }
+
+  /// Branches that start with the same characters share their states, as in a trie. Otherwise a list of forbidden words
+  /// would activate a state for each word at each position, and ordinary text would exceed the step limit.
+  std::size_t buildAlternatives(const std::vector<Sequence>& branches, std::size_t next, bool backward, int shared) {
+    std::vector<std::size_t> starts;
+    std::map<std::string, std::vector<Sequence>> remainders;  // by the first character
+    for (const auto branch : branches) {
+      const auto head = backward ? branch.size() - 1 : 0;
+      if (branch.empty() || branch[head].kind != Kind::Character || shared == kMaxSharedCharacters) {
+        starts.push_back(buildSequence(branch, next, backward));
+      } else {
+        remainders[branch[head].characters].push_back(branch.subspan(backward ? 0 : 1, branch.size() - 1));
+      }
+    }
+    for (const auto& [characters, rest] : remainders) {
+      const auto after = buildAlternatives(rest, next, backward, shared + 1);
+      starts.push_back(build({.kind = Kind::Character, .characters = characters}, after, backward));
+    }
+    auto first = starts[0];
+    for (std::size_t i = 1; i < starts.size(); ++i) first = either(first, starts[i]);
+    return first;
   }
 
   std::size_t buildRepetition(const RegexNode& node, std::size_t next, bool backward) {
@@ -121,6 +154,8 @@ class NfaBuilder {
     if (!set.regex->ok()) error_ = ": expected a regular expression, got " + abbreviated(set.regex->error());
     for (std::size_t code = 0; code < set.ascii.size(); ++code)
       set.ascii[code] = RE2::FullMatch(std::string(1, static_cast<char>(code)), *set.regex);
+    constexpr int kMaxCharacterBytes = 4;
+    if (!set.regex->PossibleMatchRange(&set.lowest, &set.highest, kMaxCharacterBytes)) set.highest = "\xFF";
     return set;
   }
 
@@ -147,7 +182,8 @@ class NfaSearch {
   using Kind = RegexNode::Kind;
   static constexpr std::size_t kStatesPerStep = 8;
 
-  /// Starts the pass at every position at once, and returns the positions where it accepts.
+  /// Starts the pass at every position at once, and returns the positions where it accepts. The last pass stops at the
+  /// first of them.
   std::vector<bool> scan(const Nfa::Pass& pass) {
     std::vector<bool> accepted(text_.size() + 1);
     std::size_t position = pass.backward ? text_.size() : 0;
@@ -155,6 +191,7 @@ class NfaSearch {
       pending_.push_back(pass.first_state);
       activatePending(position);
       accepted[position] = is_active_[Nfa::kAccept];
+      if (accepted[position] && &pass == &nfa_.passes.back()) return accepted;
       if (position == (pass.backward ? 0 : text_.size())) return accepted;
       const auto character = pass.backward ? characterBefore(position) : characterAt(position);
       position = pass.backward ? position - character.size() : position + character.size();
@@ -197,6 +234,7 @@ class NfaSearch {
   bool contains(const Nfa::CharacterSet& set, std::string_view character) {
     const auto first_byte = static_cast<unsigned char>(character[0]);
     if (first_byte < set.ascii.size()) return set.ascii[first_byte];
+    if (character < set.lowest || character > set.highest) return false;
     budget_.spend(1);
     return RE2::FullMatch({character.data(), character.size()}, *set.regex);
   }

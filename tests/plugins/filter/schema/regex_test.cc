@@ -30,6 +30,9 @@ TEST_CASE("patterns that RE2 cannot compile match as in JavaScript") {
       {R"(^\P{ASCII}\p{Script=Greek}\p{Letter}$)", "éαb", "eαb"},
       {R"(^[\u00e0-\u00ff]\u{1F600}\uD83D\uDE00\cJ$)", "é😀😀\n", "e😀😀\n"},
       {R"(^(?<name>[\w-.]+)[^]\/$)", "a-.\n/", "a,.\n/"},
+      {R"(^[\p{Alphabetic}\p{Connector_Punctuation}]+$)", "été_", "été-"},
+      {"^(?=(ab|b|abb|)c)(a|ab|abb)c", "abbc", "ac"},
+      {".{1,2000}", std::string(1000, 'a'), "\n"},
       {"^.{1,2000}$", std::string(2000, 'a'), std::string(2001, 'a')},
   };
   for (const auto& each : cases) {
@@ -43,6 +46,18 @@ TEST_CASE("lookaround takes linear time, and counts toward the step limit") {
   const std::string letters(160'000, 'a');
   CHECK(!regexFinds("^((?=(a+)+!)a*)*$", letters + "!"));
   CHECK_THROWS_AS(regexFinds("(?=a)a{5000}b", letters), sse::schema::TooComplex);
+}
+
+TEST_CASE("a long list of forbidden words does not make ordinary text too complex") {
+  const std::array<std::string, 8> letters = {"а", "б", "в", "г", "д", "е", "ж", "з"};
+  std::string pattern = "^(?!.*(spam";
+  for (std::size_t i = 0; i < 512; ++i)
+    pattern.append("|").append(letters.at(i / 64)).append(letters.at(i / 8 % 8)).append(letters.at(i % 8));
+  pattern += "))";
+  std::string text;
+  for (int i = 0; i < 100; ++i) text += "привет, world ";
+  CHECK(regexFinds(pattern, text));
+  CHECK(!regexFinds(pattern, text + "где?"));
 }
 
 TEST_CASE("malformed and oversized patterns are rejected") {
