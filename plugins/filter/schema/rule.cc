@@ -14,10 +14,12 @@ bool isListed(const std::vector<std::string>& names, std::string_view name) {
 
 /// Whether a page would attribute an event with this name to the node. Hyphens are ignored, because the browser client
 /// drops them to find a callback: `clientleft` also reaches `onclientleft`.
-bool imitatesNodeEvent(std::string name) {
+bool imitatesNodeEvent(std::string name, FilterEvent::Type type) {
   std::erase(name, '-');
-  return name == "clients" || name == "clientjoined" || name == "clientleft" || name == "gap" ||
-         name == "tokenexpiring" || name.starts_with("ssecluster");
+  // The writer of a run decides its outcome anyway, and the streams of LLM providers use these names.
+  if (name == "error" || name == "end") return type != FilterEvent::Type::RunEvent;
+  return name == "open" || name == "interrupted" || name == "clients" || name == "clientjoined" ||
+         name == "clientleft" || name == "gap" || name == "tokenexpiring" || name.starts_with("ssecluster");
 }
 
 }  // namespace
@@ -56,8 +58,9 @@ Result<void> Rule::admits(const FilterEvent& event) const {
   if (!isListed(events, name) && !isListed(events, "*"))
     return invalid("event: expected one of " + abbreviated(Json(events).dump()) + ", got \"" + abbreviated(name) +
                    "\"");
-  if (!isListed(events, name) && imitatesNodeEvent(std::string(name)))
-    return invalid("event: \"" + abbreviated(name) + "\" is reserved for the node's own events; choose another name");
+  if (!isListed(events, name) && imitatesNodeEvent(std::string(name), event.type))
+    return invalid("event: \"" + abbreviated(name) +
+                   "\" is reserved for the node's own events; choose another name, or list it in the rule's events");
   if (event.data.size() > max_bytes) {
     return invalid("data: expected at most " + std::to_string(max_bytes) + " bytes, got " +
                    std::to_string(event.data.size()));

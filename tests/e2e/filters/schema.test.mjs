@@ -204,7 +204,8 @@ scenario(
         body: JSON.stringify({ event, data: { text: 'hi' } }),
         headers: { ...json, ...as(user) },
       });
-    for (const name of ['clients', 'client-joined', 'client-left', 'sse-cluster-position', 'clientleft', 'g-ap']) {
+    const presence = ['clients', 'client-joined', 'client-left', 'clientleft'];
+    for (const name of [...presence, 'sse-cluster-position', 'g-ap', 'open', 'error', 'end', 'e-nd', 'interrupted']) {
       assert.match(assertProblem(await publish(name), 400, 'event-rejected').detail, /reserved/);
     }
     assert.equal((await publish('typing')).status, 200);

@@ -121,6 +121,14 @@ TEST_CASE("event names, IDs, size and removals follow the rule") {
   CHECK(isRejection(chat.publish({.data = "123"})));
 }
 
+TEST_CASE("the wildcard allows the event names error and end only in a run") {
+  Guarded chat(R"({"channels": ["*"], "schema": true, "events": ["*"], "allow_runs": true})");
+  for (const char* name : {"error", "end"}) {
+    CHECK(isRejection(chat.publish({.event = name, .data = "1"})));
+    CHECK(chat.publish({.type = FilterEvent::Type::RunEvent, .event = name, .data = "1"}) == "1");
+  }
+}
+
 TEST_CASE("a trusted publisher is exempt only from the rule that lists it, and users are not inputs") {
   Guarded chat(R"({"channels": ["chat/*"], "stamp": "user", "trusted_users": ["api"], "trusted_inputs": ["postgres"]},
                   {"channels": ["chat/*"], "schema": {"required": ["user"]}})");
