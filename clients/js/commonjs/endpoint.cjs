@@ -21,7 +21,8 @@ var stdin_exports = {};
 __export(stdin_exports, {
   Endpoint: () => Endpoint,
   MAX_BACKOFF_MS: () => MAX_BACKOFF_MS,
-  SHORT_BACKOFF_MS: () => SHORT_BACKOFF_MS
+  SHORT_BACKOFF_MS: () => SHORT_BACKOFF_MS,
+  nodeUrl: () => nodeUrl
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_refusal = require("./refusal.cjs");
@@ -41,7 +42,7 @@ class Endpoint {
     this.#names = names;
     this.platform = platform;
     this.options = options;
-    this.node = asDirectory(parseNodeUrl(String(options.node || "."), platform.baseUrl()));
+    this.node = nodeUrl(platform, options.node);
     this.route = platform.routes.get(this.node.href) ?? { retry: 2e3, pollUntil: 0, newestValueId: "" };
     platform.routes.set(this.node.href, this.route);
   }
@@ -108,6 +109,9 @@ class Endpoint {
     return sentAt + Math.min(MAX_TRUST_MS, Math.max(MIN_TRUST_MS, distance));
   }
 }
+function nodeUrl(platform, node) {
+  return asDirectory(parseNodeUrl(String(node || "."), platform.baseUrl()));
+}
 function parseNodeUrl(text, base) {
   if (/^(\s*([a-z]+:)?\/\/)?[^/]*@/i.test(text)) {
     throw new TypeError("the option node: expected a URL without a user name or password; use the option token");
@@ -134,5 +138,6 @@ function expiryOf(token) {
 0 && (module.exports = {
   Endpoint,
   MAX_BACKOFF_MS,
-  SHORT_BACKOFF_MS
+  SHORT_BACKOFF_MS,
+  nodeUrl
 });

@@ -19,12 +19,14 @@ var __copyProps = (to, from, except, desc) => {
 var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: true }), mod);
 var stdin_exports = {};
 __export(stdin_exports, {
+  publisher: () => publisher,
   subscribe: () => subscribe,
   values: () => values
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_browser = require("./browser.cjs");
 var import_options = require("./options.cjs");
+var import_publisher = require("./publisher.cjs");
 var import_subscription = require("./subscription.cjs");
 var import_values = require("./values.cjs");
 function subscribe(channels, options) {
@@ -38,8 +40,12 @@ function values(query, options) {
   const [channels, all] = (0, import_options.splitQuery)(query, (0, import_options.optionsAmong)("values", options, arguments[2]));
   return new import_values.PageValues(import_browser.browser, channels, (0, import_options.withNode)(all, "values"));
 }
+function publisher(options) {
+  return (0, import_publisher.createPublisher)((0, import_options.withNode)(options, "publisher"));
+}
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
+  publisher,
   subscribe,
   values
 });

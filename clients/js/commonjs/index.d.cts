@@ -28,6 +28,18 @@ export function subscribe(channels: Channel | readonly Channel[], options: Optio
  */
 export function values(query: ValuesQuery, options?: Partial<ValuesOptions>, ...args: any[]): Values;
 /**
+ * Creates a publisher for the signed-in user, without contacting a node. It retries failed requests with an idempotency
+ * key, and publishes the events of each channel in the order of your calls. Reuse it until the user signs out.
+ * @param {PublisherOptions} options The node's URL, and the user's credentials.
+ * @returns {Publisher} It holds no connection, so you do not need to close it.
+ * @throws `TypeError` if `node` is missing, is not a URL or contains a password.
+ * @example
+ * const token = async () => (await fetch('/token')).text();
+ * const { publish } = publisher({ node: 'https://events.example.org', token });
+ * await publish('chat/lobby', { text: 'Hello' });
+ */
+export function publisher(options: PublisherOptions): Publisher;
+/**
  * A channel name, or a pattern such as `{ match: 'news/*' }` that selects all matching channels.
  */
 export type Channel = string | {
@@ -208,4 +220,59 @@ export interface ValuesState {
      * Stops updating the map. No callback is called afterwards.
      */
     close: () => void;
+}
+/**
+ * The options of `publisher`.
+ */
+export interface PublisherOptions {
+    /**
+     * The URL of a node or load balancer.
+     */
+    node: string | URL;
+    /**
+     * The token for the `Authorization` header, or a function
+     * that fetches one. The function's result is reused for a minute, or until the node rejects it.
+     */
+    token?: string | (() => string | Promise<string>) | undefined;
+    /**
+     * Sends cookies to a node on another origin. Default: `false`.
+     */
+    withCredentials?: boolean | undefined;
+}
+/**
+ * The result of `publisher`.
+ */
+export interface Publisher {
+    /**
+     * Publishes `data` as
+     * JSON, and resolves to the event's ID. It is rejected with a `RequestError` whose `name` is `Denied` for invalid or
+     * insufficient credentials, `Refused` for another permanent rejection, or `Unavailable` if no node has accepted the
+     * event within `retryTimeout`. In the last case, the event may still have been published.
+     */
+    publish: (channel: string, data: unknown, options?: PublishOptions) => Promise<string>;
+}
+/**
+ * The options of `Publisher.publish`.
+ */
+export interface PublishOptions {
+    /**
+     * The event's name. Default: `message`.
+     */
+    event?: string | undefined;
+    /**
+     * An ID of your own for the event.
+     */
+    id?: string | undefined;
+    /**
+     * If true, `data` is a string and is published unchanged. Default: `false`.
+     */
+    text?: boolean | undefined;
+    /**
+     * An idempotency key: repeating the call with it has no further effect. Default: random.
+     */
+    key?: string | undefined;
+    /**
+     * How many seconds a failed request is retried. Default: 30.
+     */
+    retryTimeout?: number | undefined;
 }

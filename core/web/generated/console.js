@@ -152,9 +152,9 @@ path,"json",publishing());const readers=`${plural(subscribers,"subscriber")} on 
 *")?" · the * is part of the channel name, not a pattern":"";say(output,`Published as ${id} · ${readers}${hint}`,"good")}catch(error){
 say(output,error.message,"bad")}}const kUnread="not receiving from this node";const kNodeKinds={alive:"good",suspect:"wa\
 rn",dead:"bad",left:"none",connected:"good",connecting:"warn",broken:"bad",[kUnread]:"bad"};const state=()=>make("td",null,
-make("span",{class:"state"}),make("small"));function tell(cell,text,detail){say(cell.firstChild,text,kNodeKinds[text]??"\
-none");say(cell.lastChild,detail??"")}function rowOf(body,...cells){const heads=body.previousElementSibling.querySelectorAll(
-"th");cells.forEach((cell,i)=>cell.dataset.head=heads[i].textContent);return make("tr",null,...cells)}function showNodes({
+make("span",{class:"state"}),make("small"));function tell(cell2,text,detail){say(cell2.firstChild,text,kNodeKinds[text]??
+"none");say(cell2.lastChild,detail??"")}function rowOf(body,...cells){const heads=body.previousElementSibling.querySelectorAll(
+"th");cells.forEach((cell2,i)=>cell2.dataset.head=heads[i].textContent);return make("tr",null,...cells)}function showNodes({
 node,cluster,totals,warnings}){const unread=warnings.filter(({id})=>id==="relay-unread").map(({about})=>about);const self={
 subscribers:totals.subscribers,name:node.name,where:"this node",state:node.ready?"ready":"not ready",link:"",lag_events:0,
 known_by:[]};const build=()=>rowOf($("nodes"),make("td",null,make("a",{title:"Open this node's console",rel:"noreferrer"}),
@@ -244,39 +244,72 @@ sort();const wanted=filterText();const names=valuesView.names.filter(name=>passe
 $("values"),make("td",null,name),make("td"));fill($("values"),names.slice(0,kShown),String,build,valuesView.update);const shown=Math.
 min(names.length,kShown);say($("live-count"),`${count(shown)} of ${count(all.size)}${all.size===kMostValues?" or more":""}\
  values`)},update(row,name){const event=valuesView.all.get(name);show(row,true);if(row.event===event)return;row.event=event;
-row.lastChild.replaceChildren(dataBlock(event,row.querySelector("[aria-expanded=true]")!==null))}};const kMostBacklog=1e3;
-const kNoAnswer={silent:"did not respond. It is unreachable or slow, or its version does not support user lookups",searching:"\
-did not finish its search in time",busy:"is busy with other lookups. Try again"};const kNoReach="The other nodes could n\
-ot be queried. The storage server is unreachable, or the login lacks a permission (with NATS, on the subject STREAM-look\
-up).";async function answerIn(output,path,options,shown){const asked=fetched(path,"json",options);output.asked=asked;say(
-output,"Loading…","none");try{const answer=await asked;if(output.asked===asked)shown(answer)}catch(error){const{message}=error;
-if(output.asked===asked)say(output,`The request failed: ${message}`,"bad")}}function streamRow(node,stream){const{backlog,
-expires_in_s:left}=stream;const cell=(text,detail)=>make("td",null,text,make("small",null,detail||""));const more=stream.
-channels_total-stream.channels.length;const behind=backlog===void 0?"–":`${count(backlog)}${backlog>=kMostBacklog?" or\
- more":""}`;return rowOf($("user-streams"),cell(stream.channels.join(", "),more>0&&`and ${count(more)} more`),cell(node),
-cell(stream.client,stream.identity),cell(age(stream.age_s)),cell(behind,stream.blocked&&"the client is not reading"),cell(
-left===void 0?"never":`in ${age(left)}`))}function showUserRefusals(nodes){const rows=nodes.flatMap(({node,refused})=>refused.
-map((row,i)=>({...row,key:`${node} ${i}`,text:row.status===200?row.reason:`${row.status}: ${row.reason}`,details:[`${row.
-method} ${row.path}`,`on ${node}`]})));rows.sort((a,b)=>a.seconds_ago-b.seconds_ago);showTroubles("user-refused",rows)}function showUser({
+row.lastChild.replaceChildren(dataBlock(event,row.querySelector("[aria-expanded=true]")!==null))}};const kGapReasons={history:"\
+the events were evicted from the history before the client read them","peer-hole":"events were lost between nodes, or in\
+ a storage failover","unknown-id":"the client resumed from an ID that the node does not have","unknown-position":"the cl\
+ient resumed from an ID of a node or an event log that no longer exists"};const kCloseReasons={client:"the client or a p\
+roxy closed the connection",unresponsive:"the client stopped responding",slow:"the client read too slowly",stalled:"the \
+client stopped reading",expired:"its credentials expired without a renewal",revoked:"its credentials were revoked",completed:"\
+the poll or run ended",replaced:"a newer stream took over its client ID",disconnected:"an administrator disconnected the\
+ client",deleted:"one of its channels was deleted","max-age":"it reached stream.max_age",shutdown:"the node is shutting \
+down",storage:"older events could not be read from storage","node-behind":"the node was behind the client","unexpected-i\
+nput":"the client sent data on the stream"};const kSlowMs=500;function delayAdvice({lag_ms:lag=0,storage_read_ms:read=0,
+storage_write_ms:write=0}){if(read>=kSlowMs)return"Storage is slow, or the network between it and this node is.";if(lag>=
+kSlowMs)return"This node receives events late. Check its CPU, and its connection to storage or peers.";return write>=kSlowMs?
+"Storage was slow to accept the latest publish.":""}function showDelays(delays={}){const durations={lag:delays.lag_ms,read:delays.
+storage_read_ms,write:delays.storage_write_ms};for(const[name,ms]of Object.entries(durations)){const value=$(`delay-${name}`);
+show(value.parentElement,ms!==void 0);say(value,ms?seconds(ms/1e3):"< 1 ms",ms&&ms>=kSlowMs?"bad":"good")}show($("delay-\
+queue").parentElement,delays.queued_reads!==void 0);say($("delay-queue"),count(delays.queued_reads??0));say($("delay-adv\
+ice"),delayAdvice(delays));show($("delays-section"),Object.keys(delays).length>0)}function showGaps(metrics){const rows=[
+...metrics.matchAll(/^sse_stream_gap_reasons_total\{reason="(.+)"\} ([1-9]\d*)$/gm)];const reasonOf=([,reason])=>reason;
+const update=(item,[,reason,total])=>{say(item.firstChild,`${reason}: ${plural(Number(total),"gap")}`);say(item.lastChild,
+kGapReasons[reason]??"")};fill($("gaps"),rows,reasonOf,()=>make("li",null,make("span"),make("small")),update);show($("ga\
+ps-section"),rows.length>0)}const kMostBacklog=1e3;const kNoAnswer={silent:"did not respond. It is unreachable or slow, \
+or its version does not support user lookups",searching:"did not finish its search in time",busy:"is busy with other loo\
+kups. Try again"};const kNoReach="The other nodes could not be queried. The storage server is unreachable or very slow, \
+or the login lacks a permission (with NATS, on the subject STREAM-lookup).";async function answerIn(output,path,options,shown){
+const asked=fetched(path,"json",options);output.asked=asked;say(output,"Loading…","none");try{const answer=await asked;
+if(output.asked===asked)shown(answer)}catch(error){const{message}=error;if(output.asked===asked)say(output,`The request \
+failed: ${message}`,"bad")}}const cell=(text,detail)=>make("td",null,text,make("small",null,detail||""));const clockAt=secondsAgo=>clock(
+new Date(Date.now()-secondsAgo*1e3));function channelsCell(stream){const more=stream.channels_total-stream.channels.length;
+return cell(stream.channels.join(", "),more>0&&`and ${count(more)} more`)}function idsCell({first_id:first,last_id:last,
+gaps_total:gaps=0}){const range=[first&&`after ${first}`,last&&`up to ${last}`].filter(Boolean).join(", ");return cell(range||
+"–",gaps>0&&plural(gaps,"gap"))}function streamRow(node,stream){const{backlog,expires_in_s:left}=stream;const behind=backlog===
+void 0?"–":`${count(backlog)}${backlog>=kMostBacklog?" or more":""}`;return rowOf($("user-streams"),channelsCell(stream),
+cell(node),cell(stream.client,stream.identity),cell(age(stream.age_s)),idsCell(stream),cell(behind,stream.blocked&&"the \
+client is not reading"),cell(left===void 0?"never":`in ${age(left)}`))}function closedRow(stream){return rowOf($("user-c\
+losed"),channelsCell(stream),cell(stream.node),cell(clockAt(stream.seconds_ago+stream.age_s),`for ${age(stream.age_s)}`),
+cell(clockAt(stream.seconds_ago),ago(stream.seconds_ago)),idsCell(stream),cell(stream.reason,kCloseReasons[stream.reason]))}
+function showUserGaps(nodes){const rows=nodes.flatMap(({node,streams,closed=[]})=>{const gaps=[...streams,...closed].flatMap(
+stream=>stream.gaps??[]);return gaps.map((gap,i)=>({key:`${node} ${i}`,text:[gap.reason,kGapReasons[gap.reason]].filter(
+Boolean).join(": "),details:[gap.channel,gap.last_event_id&&`missed events after ${gap.last_event_id}`,gap.oldest_id&&`o\
+ldest available ${gap.oldest_id}`,`on ${node}`],seconds_ago:gap.seconds_ago}))});rows.sort((a,b)=>a.seconds_ago-b.seconds_ago);
+showTroubles("user-gaps",rows)}function showUserRefusals(nodes){const rows=nodes.flatMap(({node,refused})=>refused.map((row,i)=>({
+...row,key:`${node} ${i}`,text:row.status===200?row.reason:`${row.status}: ${row.reason}`,details:[`${row.method} ${row.
+path}`,`on ${node}`]})));rows.sort((a,b)=>a.seconds_ago-b.seconds_ago);showTroubles("user-refused",rows)}function showUser({
 nodes,reach}){const answered=nodes.filter(row=>row.state==="answered");const rows=answered.flatMap(({node,streams})=>streams.
 map(stream=>streamRow(node,stream)));$("user-streams").replaceChildren(...rows);show($("user-table"),rows.length>0);show(
-$("user-next"),rows.length>0);showUserRefusals(answered);const missing=nodes.filter(row=>row.state!=="answered").map(row=>`${row.
-node} ${kNoAnswer[row.state]}.`);if(reach==="none")missing.push(kNoReach);$("user-missing").replaceChildren(...missing.map(
-text=>make("li",null,text)));const total=answered.reduce((sum,row)=>sum+row.streams_total,0);show($("user-hint"),answered.
-length>0&&total===0);const parts=[plural(total,"stream"),total>rows.length&&`${count(rows.length)} shown`,`searched on ${answered.
-map(({node})=>node).join(", ")||"no node"}`,reach==="listeners"&&"nodes that run older versions are not included"];say($(
-"user-answer"),parts.filter(Boolean).join(" · "),total>0?"good":"warn")}function lookUp(){showUser({nodes:[]});return answerIn(
-$("user-answer"),`users/${encodeURIComponent($("user").value)}`,{},showUser)}function forgetAnswers(){showUser({nodes:[]});
-for(const output of[$("user-answer"),$("try-answer")]){output.asked=null;say(output,"")}}function showTrial({status,reason,
-identity,expires_in_s:left}){const parts=[`${status===200?"Allowed":`Rejected with status ${status}`}: ${reason}`,identity&&
-`identity ${identity}`,left!==void 0&&left>=0&&`expires in ${age(left)}`];say($("try-answer"),parts.filter(Boolean).join(
-" · "),status===200?"good":"bad")}function tryToken(){const action=$("try-action").value;const channel=$("try-channel").
-value;const kind=action==="subscribe"&&channel.includes("*")?"match":"channel";const path=`auth/try?action=${action}&${kind}\
-=${encodeURIComponent(channel)}`;return answerIn($("try-answer"),path,{headers:{"Try-Token":$("try-token").value.trim()}},
-showTrial)}const kEvery=2e3;const kFilling=1e4;const kManyChannels=1e4;const charts={published:new Chart({title:"Events \
-published",text:value=>`${short(value)}/s`}),delivered:new Chart({title:"Events delivered",text:value=>`${short(value)}/\
-s`}),subscribers:new Chart({title:"Subscribers",text:short}),latency:new Chart({title:"Delivery latency",keys:["p50","p9\
-9"],text:seconds,scale:decades})};$("charts").append(...Object.values(charts).map(({figure})=>figure));const poll={timer:0,
+$("user-next"),rows.length>0);const closed=answered.flatMap(row=>row.closed?.map(stream=>({...stream,node:row.node}))??[]);
+closed.sort((a,b)=>a.seconds_ago-b.seconds_ago);$("user-closed").replaceChildren(...closed.map(closedRow));show($("user-\
+closed-section"),closed.length>0);showUserGaps(answered);showUserRefusals(answered);const missing=nodes.filter(row=>row.
+state!=="answered").map(row=>`${row.node} ${kNoAnswer[row.state]}.`);for(const row of answered){if(!row.closed)missing.push(
+`${row.node} runs an older version, which records neither closed streams nor gaps.`)}if(reach==="none")missing.push(kNoReach);
+$("user-missing").replaceChildren(...missing.map(text=>make("li",null,text)));const total=answered.reduce((sum,row)=>sum+
+row.streams_total,0);show($("user-hint"),answered.length>0&&total+closed.length===0);const parts=[plural(total,"stream"),
+total>rows.length&&`${count(rows.length)} shown`,closed.length>0&&`${count(closed.length)} recently closed`,`searched on\
+ ${answered.map(({node})=>node).join(", ")||"no node"}`,reach==="listeners"&&"nodes that run older versions are not incl\
+uded"];say($("user-answer"),parts.filter(Boolean).join(" · "),total>0?"good":"warn")}function lookUp(){showUser({nodes:[]});
+return answerIn($("user-answer"),`users/${encodeURIComponent($("user").value)}`,{},showUser)}function forgetAnswers(){showUser(
+{nodes:[]});for(const output of[$("user-answer"),$("try-answer")]){output.asked=null;say(output,"")}}function showTrial({
+status,reason,identity,expires_in_s:left}){const parts=[`${status===200?"Allowed":`Rejected with status ${status}`}: ${reason}`,
+identity&&`identity ${identity}`,left!==void 0&&left>=0&&`expires in ${age(left)}`];say($("try-answer"),parts.filter(Boolean).
+join(" · "),status===200?"good":"bad")}function tryToken(){const action=$("try-action").value;const channel=$("try-chan\
+nel").value;const kind=action==="subscribe"&&channel.includes("*")?"match":"channel";const path=`auth/try?action=${action}\
+&${kind}=${encodeURIComponent(channel)}`;return answerIn($("try-answer"),path,{headers:{"Try-Token":$("try-token").value.
+trim()}},showTrial)}const kEvery=2e3;const kFilling=1e4;const kManyChannels=1e4;const charts={published:new Chart({title:"\
+Events published",text:value=>`${short(value)}/s`}),delivered:new Chart({title:"Events delivered",text:value=>`${short(value)}\
+/s`}),subscribers:new Chart({title:"Subscribers",text:short}),latency:new Chart({title:"Delivery latency",keys:["p50","p\
+99"],text:seconds,scale:decades})};$("charts").append(...Object.values(charts).map(({figure})=>figure));const poll={timer:0,
 running:false,turn:0,many:false,last:null,sums:null,scheme:location.protocol,filled:0,async run(){clearTimeout(poll.timer);
 if(poll.running||document.hidden)return;poll.running=true;const used=token;const problems=(await Promise.all([poll.status(),
 poll.metrics(),poll.channels()])).filter(Boolean);poll.running=false;poll.turn+=1;if(poll.turn===1&&!live.stop&&!$("clie\
@@ -286,31 +319,31 @@ poll.run,kEvery)},tell(problem,refused){document.body.classList.toggle("stale",p
 toggle("refused",refused);if(!problem)return say($("banner"),"");if(problem.status===0)say($("ready"),"unreachable","bad");
 if(!refused)return say($("banner"),`${problem.message}; retrying`);for(const id of["nodes","channels","warnings","refuse\
 d"])$(id).replaceChildren();for(const id of["status-problem","channels-empty"])show($(id),true);for(const id of["status-\
-problem","channels-empty","ready"])say($(id),"unavailable","none");for(const id of["warnings-section","refused-section"])
-show($(id),false);const needed="To see status, channels and metrics, enter a token that has the admin permission on *.";
-say($("banner"),`${needed} The node responded: ${problem.message}`);if(!token)$("access").open=true},timeOf(age2){const at=new Date(
-Date.now()-age2*1e3);return Number.isFinite(age2)&&at>poll.filled?at:null},async part(pathNow,how,shown){try{const path=pathNow();
-shown(await fetched(path,how),path)}catch(error){return error instanceof Refusal?error:new Refusal(-1,`unexpected respon\
-se: ${error.message}`)}},status(){return poll.part(()=>"status?channels=none&cluster=true","json",status=>{show($("statu\
-s-problem"),false);poll.many=status.channels_total>kManyChannels;if(status.log)poll.filled=Date.now()-status.node.uptime_s*
-1e3+kFilling;showStatus(status);showClients(status.presence).catch(()=>say($("here"),""));const now={at:performance.now(),
-...status.cluster.totals};const rates=poll.sums?ratesOf(poll.sums,now):{published:null,delivered:null};poll.sums=now;for(const[
-name,rate]of Object.entries(rates))charts[name].add([rate]);charts.subscribers.add([now.subscribers])})},metrics(){return poll.
-part(()=>"metrics","text",text=>{const now=latencyBuckets(text);charts.latency.add([.5,.99].map(share=>poll.last&&quantile(
-poll.last,now,share)));poll.last=now;if(/^sse_node_tls_expiry_seconds /m.test(text))poll.scheme="https:"})},channels(){return poll.
-many&&poll.turn%5!==0?void 0:poll.list(channels.after)},list(after){channels.after=after;return poll.part(channels.path,
-"json",(list,path)=>path===channels.path()&&channels.show(list))}};function closeAccess(){$("access").open=false;$("acce\
-ss").firstElementChild.focus()}function useToken(text){token=text.trim();$("token").value="";if(!token)$("try-token").value=
-"";forgetAnswers();say($("access").firstElementChild,token?"Access token: in use":"Access token");closeAccess();say($("b\
-anner"),"");show($("links"),!token);if(!token)live.stop?.abort();else if($("live-stop").disabled&&!$("client").hidden)live.
-start();poll.run()}function on(id,type,handle){$(id).addEventListener(type,event=>{if(type==="submit")event.preventDefault();
-handle(event)})}function firstPage(){channels.past=[];return poll.list("")}on("access-form","submit",()=>useToken($("tok\
-en").value));on("forget","click",()=>useToken(""));on("access","keydown",({key})=>key==="Escape"&&closeAccess());on("liv\
-e-form","submit",live.start);on("live-stop","click",()=>live.stop?.abort());on("live-clear","click",live.clear);on("live\
--channel","input",()=>live.exact=void 0);on("publish-form","submit",publish);on("publish-data","focus",({target})=>target.
-value===target.defaultValue&&target.select());on("filter","input",firstPage);on("sort","change",firstPage);on("live-as",
-"change",live.start);on("live-filter","input",live.filter);on("live-pause","click",()=>live.pause(!live.paused));on("use\
-r-form","submit",lookUp);on("try-form","submit",tryToken);on("first","click",firstPage);on("previous","click",()=>poll.list(
-channels.past.pop()??""));on("next","click",()=>{$("next").disabled=true;channels.past.push(channels.after);return poll.
-list(channels.next)});document.addEventListener("visibilitychange",()=>{[poll.last,poll.sums]=[null,null];poll.run();live.
-turn()});poll.run();
+problem","channels-empty","ready"])say($(id),"unavailable","none");for(const id of["warnings-section","gaps-section","de\
+lays-section","refused-section"])show($(id),false);const needed="To see status, channels and metrics, enter a token that\
+ has the admin permission on *.";say($("banner"),`${needed} The node responded: ${problem.message}`);if(!token)$("access").
+open=true},timeOf(age2){const at=new Date(Date.now()-age2*1e3);return Number.isFinite(age2)&&at>poll.filled?at:null},async part(pathNow,how,shown){
+try{const path=pathNow();shown(await fetched(path,how),path)}catch(error){return error instanceof Refusal?error:new Refusal(
+-1,`unexpected response: ${error.message}`)}},status(){return poll.part(()=>"status?channels=none&cluster=true","json",status=>{
+show($("status-problem"),false);poll.many=status.channels_total>kManyChannels;if(status.log)poll.filled=Date.now()-status.
+node.uptime_s*1e3+kFilling;showStatus(status);showDelays(status.delays);showClients(status.presence).catch(()=>say($("he\
+re"),""));const now={at:performance.now(),...status.cluster.totals};const rates=poll.sums?ratesOf(poll.sums,now):{published:null,
+delivered:null};poll.sums=now;for(const[name,rate]of Object.entries(rates))charts[name].add([rate]);charts.subscribers.add(
+[now.subscribers])})},metrics(){return poll.part(()=>"metrics","text",text=>{const now=latencyBuckets(text);charts.latency.
+add([.5,.99].map(share=>poll.last&&quantile(poll.last,now,share)));poll.last=now;showGaps(text);if(/^sse_node_tls_expiry_seconds /m.
+test(text))poll.scheme="https:"})},channels(){return poll.many&&poll.turn%5!==0?void 0:poll.list(channels.after)},list(after){
+channels.after=after;return poll.part(channels.path,"json",(list,path)=>path===channels.path()&&channels.show(list))}};function closeAccess(){
+$("access").open=false;$("access").firstElementChild.focus()}function useToken(text){token=text.trim();$("token").value=
+"";if(!token)$("try-token").value="";forgetAnswers();say($("access").firstElementChild,token?"Access token: in use":"Acc\
+ess token");closeAccess();say($("banner"),"");show($("links"),!token);if(!token)live.stop?.abort();else if($("live-stop").
+disabled&&!$("client").hidden)live.start();poll.run()}function on(id,type,handle){$(id).addEventListener(type,event=>{if(type===
+"submit")event.preventDefault();handle(event)})}function firstPage(){channels.past=[];return poll.list("")}on("access-fo\
+rm","submit",()=>useToken($("token").value));on("forget","click",()=>useToken(""));on("access","keydown",({key})=>key===
+"Escape"&&closeAccess());on("live-form","submit",live.start);on("live-stop","click",()=>live.stop?.abort());on("live-cle\
+ar","click",live.clear);on("live-channel","input",()=>live.exact=void 0);on("publish-form","submit",publish);on("publish\
+-data","focus",({target})=>target.value===target.defaultValue&&target.select());on("filter","input",firstPage);on("sort",
+"change",firstPage);on("live-as","change",live.start);on("live-filter","input",live.filter);on("live-pause","click",()=>live.
+pause(!live.paused));on("user-form","submit",lookUp);on("try-form","submit",tryToken);on("first","click",firstPage);on("\
+previous","click",()=>poll.list(channels.past.pop()??""));on("next","click",()=>{$("next").disabled=true;channels.past.push(
+channels.after);return poll.list(channels.next)});document.addEventListener("visibilitychange",()=>{[poll.last,poll.sums]=
+[null,null];poll.run();live.turn()});poll.run();

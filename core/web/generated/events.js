@@ -264,6 +264,73 @@ function warnOfMistakes(channels, options, known = OPTION_NAMES) {
 function warn(text) {
   console.warn(`sse-cluster: ${text}`);
 }
+var ClusterError = class extends Error {
+  name = "ClusterError";
+  constructor(detail, status = 0, code) {
+    super(detail);
+    this.detail = detail;
+    this.status = status;
+    this.code = code;
+  }
+};
+var Unavailable = class extends ClusterError {
+  name = "Unavailable";
+};
+var Refused = class extends ClusterError {
+  name = "Refused";
+};
+var Denied = class extends Refused {
+  name = "Denied";
+};
+var Stopped = class extends ClusterError {
+  name = "Stopped";
+  bytes = 0;
+};
+var Lost = class extends ClusterError {
+  name = "Lost";
+};
+function unlessAborted(promise, signal) {
+  if (!signal) return Promise.resolve(promise);
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(signal.reason);
+    if (signal.aborted) abort();
+    signal.addEventListener("abort", abort);
+    Promise.resolve(promise).then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
+  });
+}
+function sleep(ms, signal) {
+  return new Promise((resolve) => {
+    const wake = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", wake);
+      resolve();
+    };
+    const timer = setTimeout(wake, signal?.aborted ? 0 : ms);
+    signal?.addEventListener("abort", wake);
+  });
+}
+var kGlobalDispatcher = /* @__PURE__ */ Symbol.for("undici.globalDispatcher.2");
+var kAvoidPoolMs = 1e4;
+var runtime = globalThis;
+var http1Dispatcher = { dispatch: (options, handler) => runtime[kGlobalDispatcher].dispatch({ ...options, allowH2: false }, handler), get isMockActive() {
+  return runtime[kGlobalDispatcher].isMockActive;
+} };
+var ConnectionPool = class {
+  #denoClient;
+  #discardedAt = -Infinity;
+  get fetchOptions() {
+    if (runtime.Deno) return this.#denoClient && { client: this.#denoClient };
+    if (runtime.Bun) return performance.now() - this.#discardedAt < kAvoidPoolMs ? { keepalive: false } : void 0;
+    if (!(parseInt(runtime.process?.versions?.undici) >= 8)) return void 0;
+    if (!runtime[kGlobalDispatcher]) void new Headers();
+    return runtime[kGlobalDispatcher] && { dispatcher: http1Dispatcher };
+  }
+  discard() {
+    this.#discardedAt = performance.now();
+    this.#denoClient?.close();
+    this.#denoClient = runtime.Deno?.createHttpClient?.({});
+  }
+};
 var Refusal = class _Refusal extends Error {
   constructor(status, detail, code) {
     super(detail);
@@ -286,6 +353,463 @@ function parseJson(text) {
     return void 0;
   }
 }
+var kNotConnected = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "ConnectionRefused"];
+var kMisconfigured = /CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER|invalid peer certificate|bad port|are blocked/;
+function errorOf(status, { detail = explainForeignResponse(status), code, ended }) {
+  if (status === 507) return new Refused(detail, status, code);
+  const isTemporary = [408, 429, 499].includes(status) || status >= 500 && status !== 501;
+  if (isTemporary) return new Unavailable(detail, status, code);
+  if (status === 401 || status === 403) return new Denied(detail, status, code);
+  const outcome = code === "new-required" ? void 0 : ended;
+  if (outcome === "stopped") return new Stopped(detail, status, code);
+  return outcome === "lost" ? new Lost(detail, status, code) : new Refused(detail, status, code);
+}
+function explainForeignResponse(status) {
+  const found = `got status ${status} with a body that is not from a node`;
+  if (status === 413) return `${found}; raise the proxy's body limit, such as client_max_body_size in nginx`;
+  return status >= 500 ? `${found}; check that the proxy can reach the nodes` : `${found}; check the URL`;
+}
+function unreachable(url, cause) {
+  if (cause instanceof ClusterError) return cause;
+  const reason = cause?.cause?.message || cause?.cause?.code || cause?.message;
+  return Object.assign(new Unavailable(`${redact(url.split("?")[0])}: ${reason}`), { cause });
+}
+var redact = (url) => url.replace(/^(\w+:\/\/)?.*@/s, "$1***@");
+var isTimeout = (error) => error instanceof Unavailable && causeOf(error)?.name === "TimeoutError";
+function isMisconfigured(error) {
+  const cause = causeOf(error);
+  return kMisconfigured.test(`${cause?.code} ${cause?.message}`.replace(/\w+:\/\/\S+/g, ""));
+}
+var mayHaveConnected = (error) => !kNotConnected.includes(causeOf(error)?.code) && !isMisconfigured(error);
+var causeOf = ({ cause }) => cause?.cause ?? cause;
+var kSilenceMs = 5e3;
+var kUploadBytesPerMs = 32;
+var kSlowUploadBytesPerMs = 8;
+var uploadMs = (bytes, isSlow) => Math.floor(bytes / (isSlow ? kSlowUploadBytesPerMs : kUploadBytesPerMs));
+var Exchange = class {
+  response;
+  #nodes;
+  #url;
+  #signal;
+  #controller = new AbortController();
+  #decoder = new TextDecoder();
+  #isComplete = false;
+  #reader;
+  constructor(nodes, url, silenceMs, signal) {
+    this.#nodes = nodes;
+    this.#url = url;
+    this.#signal = signal;
+    this.silenceMs = silenceMs;
+    signal?.addEventListener("abort", this.close);
+  }
+  async open(call, sendingMs = 0) {
+    this.#signal?.throwIfAborted();
+    const response = this.#nodes.open(this.#url, { ...call, signal: this.#controller.signal });
+    this.response = await this.#unlessSilent(response, this.silenceMs + sendingMs);
+    return this.response;
+  }
+  async read() {
+    this.#reader ??= this.response?.body?.getReader();
+    const chunk = await this.#unlessSilent(this.#reader?.read().catch(this.#fail), this.silenceMs);
+    if (chunk?.value) return this.#decoder.decode(chunk.value, { stream: true });
+    this.#isComplete = true;
+    return void 0;
+  }
+  async readReply() {
+    const response = this.response;
+    let text = "";
+    if (response.body?.getReader) {
+      for (let part; (part = await this.read()) !== void 0; ) text += part;
+    } else {
+      text = await this.#unlessSilent(response.text().catch(this.#fail), this.silenceMs);
+    }
+    return { status: response.status, headers: response.headers, body: parseJson(text) ?? {} };
+  }
+  close = () => {
+    this.#signal?.removeEventListener("abort", this.close);
+    if (!this.#isComplete) this.#controller.abort(this.#signal?.reason);
+  };
+  #fail = (error) => Promise.reject(unreachable(this.#url, error));
+  async #unlessSilent(step, ms) {
+    const timer = setTimeout(() => {
+      this.#nodes.discardConnections();
+      const cause = Object.assign(new Error(`the node was silent for ${Math.round(ms)} ms`), { name: "TimeoutError" });
+      this.#controller.abort(unreachable(this.#url, cause));
+    }, ms);
+    try {
+      return await unlessAborted(step, this.#controller.signal);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+};
+var Queue = class {
+  #incoming = [];
+  #outgoing = [];
+  push(waiter) {
+    this.#incoming.push(waiter);
+  }
+  shift() {
+    if (this.#outgoing.length === 0) this.#outgoing = this.#incoming.splice(0).reverse();
+    return this.#outgoing.pop();
+  }
+};
+var Slots = class {
+  #free;
+  #firstAttempts = new Queue();
+  #retries = new Queue();
+  constructor(count) {
+    this.#free = count;
+  }
+  async run(attempt, isRetry) {
+    const queue = isRetry ? this.#retries : this.#firstAttempts;
+    if (this.#free > 0) this.#free -= 1;
+    else await new Promise((resolve) => queue.push(() => resolve(void 0)));
+    try {
+      return await attempt();
+    } finally {
+      const next = this.#retries.shift() ?? this.#firstAttempts.shift();
+      if (next) next();
+      else this.#free += 1;
+    }
+  }
+};
+var kMaxRequests = 32;
+var kMaxCallsPerChannel = 1e5;
+var kMaxCalls = 2e5;
+var kMaxMergedLines = 500;
+var kMaxMergedLength = 64 << 10;
+var Ordering = class _Ordering {
+  #queues = /* @__PURE__ */ new Map();
+  #holds = /* @__PURE__ */ new Map();
+  #calls = 0;
+  slots = new Slots(kMaxRequests);
+  outage;
+  succeededAt = 0;
+  constructor(retryMs, maxCallsPerChannel = kMaxCallsPerChannel, maxCalls = kMaxCalls) {
+    this.retryMs = retryMs;
+    this.maxCallsPerChannel = maxCallsPerChannel;
+    this.maxCalls = maxCalls;
+  }
+  run(call) {
+    const isWorker = globalThis.navigator?.userAgent === "Cloudflare-Workers";
+    return (isWorker ? new _Ordering(this.retryMs) : this).#enqueue(call);
+  }
+  #enqueue(call) {
+    return new Promise((resolve, reject) => {
+      const full = call.channels.find((name) => this.#queues.get(name)?.calls.length === this.maxCallsPerChannel);
+      if (full !== void 0) {
+        throw new Unavailable(`channel: ${this.maxCallsPerChannel} calls already wait for "${full}"; await some first`);
+      }
+      if (this.#calls === this.maxCalls) {
+        throw new Unavailable(`client: ${this.maxCalls} calls are already waiting; await some first`);
+      }
+      this.#calls += 1;
+      const { retryMs = this.retryMs } = call;
+      const queued = { call, retryMs, queuedAt: performance.now(), blockers: 0, start: () => {
+      }, resolve, reject };
+      new Promise((start) => queued.start = () => start(void 0)).then(() => this.#send(queued));
+      for (const name of call.channels) {
+        const queue = this.#queues.get(name) ?? { calls: [] };
+        this.#queues.set(name, queue);
+        if (queue.calls.push(queued) > 1) queued.blockers += 1;
+      }
+      if (queued.blockers === 0) this.#startAfterHolds(queued);
+    });
+  }
+  #startAfterHolds(queued) {
+    const until = queued.call.channels.reduce((latest, name) => Math.max(latest, this.#holds.get(name) ?? 0), 0);
+    const ms = until - performance.now();
+    if (ms > 0) setTimeout(queued.start, ms);
+    else queued.start();
+  }
+  async #send(first) {
+    const queues = first.call.channels.map((name) => this.#queues.get(name));
+    const group = first.call.line === void 0 || first.hasExpired ? [first] : mergeable(queues[0].calls);
+    const turn = new Turn(this, group[group.length - 1].queuedAt, queues, first.retryMs);
+    try {
+      const lines = group.flatMap(({ call }) => call.line ?? []);
+      const results = first.hasExpired ? [] : await first.call.send(turn, lines);
+      group.forEach(({ resolve }, i) => resolve(results[i]));
+    } catch (error) {
+      for (const { reject } of group) reject(error);
+    }
+    this.#calls -= group.length;
+    this.#hold(first.call.channels, turn.holdUntil);
+    for (const [i, { calls }] of queues.entries()) {
+      calls.splice(0, group.length);
+      if (calls.length === 0) this.#queues.delete(first.call.channels[i]);
+      else if (--calls[0].blockers === 0) this.#startAfterHolds(calls[0]);
+    }
+  }
+  #hold(channels, until) {
+    const now = performance.now();
+    for (const [name, time] of this.#holds) {
+      if (time > now) break;
+      this.#holds.delete(name);
+    }
+    if (until <= now) return;
+    for (const name of channels) {
+      this.#holds.delete(name);
+      this.#holds.set(name, until);
+    }
+  }
+};
+function mergeable(calls) {
+  let length = 0;
+  const end = calls.findIndex(({ call: { line }, retryMs, hasExpired }, i) => {
+    length += line?.length ?? Infinity;
+    const isFull = i === kMaxMergedLines || length > kMaxMergedLength;
+    return i > 0 && (isFull || hasExpired || retryMs !== calls[0].retryMs);
+  });
+  return end < 0 ? [...calls] : calls.slice(0, end);
+}
+var Turn = class {
+  holdUntil = 0;
+  abandoned = [];
+  since;
+  #ordering;
+  #queuedAt;
+  #queues;
+  constructor(ordering, queuedAt, queues, retryMs) {
+    this.retryMs = retryMs;
+    this.#ordering = ordering;
+    this.#queuedAt = queuedAt;
+    this.#queues = queues;
+  }
+  attempt(attempt) {
+    return this.#ordering.slots.run(() => {
+      const since = this.#startOfTimeout();
+      this.since ??= since;
+      return attempt();
+    }, this.since !== void 0);
+  }
+  succeeded() {
+    this.#ordering.outage = void 0;
+    this.#ordering.succeededAt = performance.now();
+    this.completed();
+  }
+  completed() {
+    this.since = void 0;
+    for (const queue of this.#queues) queue.outage = void 0;
+  }
+  failed(error) {
+    const now = performance.now();
+    for (const { calls } of this.#queues) {
+      for (const queued of calls) {
+        if (queued.retryMs >= this.retryMs) continue;
+        if (now - Math.max(queued.queuedAt, this.since ?? now) < queued.retryMs) continue;
+        queued.hasExpired = true;
+        queued.reject(error);
+      }
+    }
+  }
+  gaveUp(error) {
+    const at = performance.now();
+    const since = this.since ?? at;
+    for (const queue of this.#queues) queue.outage = { error, since, at };
+    if (error.status === 429) return;
+    const { outage, succeededAt } = this.#ordering;
+    this.#ordering.outage = { error, since: Math.max(Math.min(since, outage?.since ?? since), succeededAt), at };
+  }
+  #startOfTimeout() {
+    const now = performance.now();
+    let since = now;
+    for (const { outage } of [...this.#queues, this.#ordering]) {
+      if (!outage || outage.at < this.#queuedAt) continue;
+      since = Math.min(since, Math.max(this.#queuedAt, outage.since));
+      if (now - since >= this.retryMs) throw outage.error;
+    }
+    return since;
+  }
+};
+var kFirstBackoffMs = 100;
+var kMaxBackoffMs = 2e3;
+var Retries = class {
+  since = performance.now();
+  #maxBackoffMs = kMaxBackoffMs;
+  #nodes;
+  #signal;
+  #failures = 0;
+  #misconfigured = /* @__PURE__ */ new Set();
+  #notBefore = /* @__PURE__ */ new Map();
+  constructor(nodes, retryMs = nodes.retryTimeoutMs, signal) {
+    this.#nodes = nodes;
+    this.#signal = signal;
+    this.retryMs = retryMs;
+  }
+  reset() {
+    this.#failures = 0;
+    this.#misconfigured.clear();
+    this.since = performance.now();
+  }
+  limitBackoff(ms) {
+    this.#maxBackoffMs = Math.min(ms, kMaxBackoffMs);
+  }
+  async after(node, error, headers) {
+    if (!(error instanceof Unavailable)) throw error;
+    const now = performance.now();
+    this.#notBefore.set(node, now + 1e3 * (Number(headers?.get("retry-after")) || 0));
+    const isLimited = error.status === 429;
+    if (!isLimited) this.#nodes.leave(node);
+    if (isMisconfigured(error) && this.retryMs < Infinity) this.#misconfigured.add(node);
+    if (this.#misconfigured.size === this.#nodes.count) throw error;
+    this.#failures += 1;
+    const rounds = this.#failures / this.#nodes.count;
+    const backoffMs = Math.min(kFirstBackoffMs * 2 ** (rounds - 1), this.#maxBackoffMs) * (1 - Math.random() / 2);
+    const requestedMs = (this.#notBefore.get(this.#nodes.current) ?? 0) - now;
+    const ms = Math.max(requestedMs, isLimited || Number.isInteger(rounds) ? backoffMs : 0);
+    const hasUntriedNode = rounds < 1 && !isLimited;
+    if (now + ms - this.since > this.retryMs && !hasUntriedNode) throw error;
+    this.#nodes.onRetry?.({ error, node, attempt: this.#failures, delay: ms / 1e3 });
+    await sleep(ms, this.#signal);
+  }
+};
+var Nodes = class {
+  #addresses;
+  #index = 0;
+  #token;
+  #fetch;
+  #pool = new ConnectionPool();
+  #ordering;
+  constructor(urls, { token, retryTimeoutMs, fetch: fetch2, onRetry }) {
+    if (urls.length === 0) throw new TypeError("nodes: expected URLs such as http://127.0.0.1:8080, got none");
+    this.#addresses = urls.map(parseAddress);
+    this.#token = token;
+    this.#fetch = fetch2;
+    this.#ordering = new Ordering(retryTimeoutMs);
+    this.retryTimeoutMs = retryTimeoutMs;
+    this.onRetry = onRetry;
+  }
+  get current() {
+    return this.#addresses[this.#index].url;
+  }
+  get count() {
+    return this.#addresses.length;
+  }
+  leave(node) {
+    if (node === this.current) this.#index = (this.#index + 1) % this.count;
+  }
+  discardConnections() {
+    if (!this.#fetch) this.#pool.discard();
+  }
+  async open(url, call) {
+    try {
+      const bearer = bearerOf(await unlessAborted(this.#token(), call.signal));
+      const authorization = bearer ?? this.#addresses.find((node) => url.startsWith(`${node.url}/`))?.basic;
+      const headers = authorization ? { ...call.headers, authorization } : call.headers;
+      const send2 = this.#fetch;
+      if (send2) return await send2(url, { ...call, headers });
+      return await fetch(url, { ...call, headers, ...this.#pool.fetchOptions });
+    } catch (error) {
+      throw unreachable(url, error);
+    }
+  }
+  async attempt(url, call, silenceMs = kSilenceMs, sendingMs = 0) {
+    const exchange = new Exchange(this, url, silenceMs, call.signal);
+    try {
+      await exchange.open(call, sendingMs);
+      return await exchange.readReply();
+    } finally {
+      exchange.close();
+    }
+  }
+  request(path, call, { retryMs, silenceMs, ...checks } = {}) {
+    const attempt = (node) => this.attempt(node + path, call, silenceMs);
+    const send2 = async (turn) => [await this.retry(turn, attempt, checks)];
+    return unlessAborted(this.#ordering.run({ channels: [], retryMs, send: send2 }), call.signal);
+  }
+  async retry(turn, attempt, { check = () => {
+  }, refusalOf = errorOf }) {
+    const retries = new Retries(this, turn.retryMs);
+    for (; ; ) {
+      let node = "";
+      let reply;
+      try {
+        reply = await turn.attempt(() => attempt(node = this.current));
+        if (reply.status >= 300) throw refusalOf(reply.status, reply.body);
+        check(reply);
+        turn.succeeded();
+        return reply;
+      } catch (error) {
+        if (!node) throw error;
+        if (error instanceof Unavailable) turn.failed(error);
+        retries.since = turn.since ?? retries.since;
+        await retries.after(node, error, reply?.headers).catch((final) => {
+          if (final instanceof Unavailable) turn.gaveUp(final);
+          else turn.completed();
+          throw final;
+        });
+      }
+    }
+  }
+};
+function parseAddress(text) {
+  try {
+    const { origin, pathname, username, password } = new URL(text);
+    if (/^https?:\/\/[^/][^?#]*$/i.test(text)) {
+      const credentials = `${username}:${password}`.replace(/%([\da-f]{2})/gi, (_, hex) => String.fromCharCode(parseInt(hex, 16)));
+      const basic = username || password ? `Basic ${btoa(credentials)}` : void 0;
+      return { url: origin + pathname.replace(/\/+$/, ""), basic };
+    }
+  } catch {
+  }
+  const shown = redact(text).replace(/\?.*/s, "?…");
+  throw new TypeError(`nodes: expected URLs such as http://127.0.0.1:8080, got "${shown}"`);
+}
+function bearerOf(token) {
+  if (!token) return void 0;
+  if (typeof token !== "string") throw new Denied(`token: expected a string, got a value of type ${typeof token}`);
+  if (/[^ -~]/.test(token.trim())) throw new Denied("token: expected one line of ASCII");
+  return token.trim() ? `Bearer ${token.trim()}` : void 0;
+}
+function randomId() {
+  return Array.from(crypto.getRandomValues(new Uint8Array(10)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+var kRetryMs = 3e4;
+var kTokenReuseMs = 6e4;
+var PageNodes = class extends Nodes {
+  #tokens;
+  constructor({ node, token, withCredentials }) {
+    const tokens = typeof token === "function" ? new TokenCache(token) : void 0;
+    const urls = [node].flat().map((url) => new URL(url, globalThis.location?.href).href);
+    super(urls, { token: async () => typeof token === "function" ? tokens?.get() : token, retryTimeoutMs: kRetryMs, fetch: (url, init) => fetch(url, { ...init, credentials: withCredentials ? "include" : "same-origin" }) });
+    this.#tokens = tokens;
+  }
+  async open(url, call) {
+    const response = await this.#openOnce(url, call);
+    if (!this.#tokens || response.status !== 401 && response.status !== 403) return response;
+    void response.body?.cancel().catch(() => {
+    });
+    this.#tokens.clear();
+    return this.#openOnce(url, call);
+  }
+  #openOnce(url, call) {
+    return super.open(url, call).catch((error) => {
+      if (error instanceof Denied) this.#tokens?.clear();
+      throw error;
+    });
+  }
+};
+var TokenCache = class {
+  #fetchToken;
+  #token;
+  #requestedAt = 0;
+  constructor(fetchToken) {
+    this.#fetchToken = fetchToken;
+  }
+  get() {
+    if (!this.#token || Date.now() - this.#requestedAt > kTokenReuseMs) {
+      this.#requestedAt = Date.now();
+      this.#token = Promise.resolve(this.#fetchToken());
+      this.#token.catch(() => this.clear());
+    }
+    return this.#token;
+  }
+  clear() {
+    this.#token = void 0;
+  }
+};
 var PRESENCE_KEY = "presence=true";
 var MAX_KEYS = 250;
 var MAX_QUERY_CHARS = 7e3;
@@ -334,7 +858,7 @@ var Endpoint = class {
     this.#names = names;
     this.platform = platform;
     this.options = options;
-    this.node = asDirectory(parseNodeUrl(String(options.node || "."), platform.baseUrl()));
+    this.node = nodeUrl(platform, options.node);
     this.route = platform.routes.get(this.node.href) ?? { retry: 2e3, pollUntil: 0, newestValueId: "" };
     platform.routes.set(this.node.href, this.route);
   }
@@ -372,6 +896,9 @@ var Endpoint = class {
     return sentAt + Math.min(MAX_TRUST_MS, Math.max(MIN_TRUST_MS, distance));
   }
 };
+function nodeUrl(platform, node) {
+  return asDirectory(parseNodeUrl(String(node || "."), platform.baseUrl()));
+}
 function parseNodeUrl(text, base) {
   if (/^(\s*([a-z]+:)?\/\/)?[^/]*@/i.test(text)) {
     throw new TypeError("the option node: expected a URL without a user name or password; use the option token");
@@ -393,6 +920,236 @@ function expiryOf(token) {
   } catch {
     return Infinity;
   }
+}
+var kRetry = "retryTimeout";
+var kSignatures = { Client: [["nodes"], ["secret", "token", "identity", "claims", "waitForPeers", kRetry, "onRetry", "fetch"], ["patience"]], token: [["user"], ["subscribe", "publish", "end", "admin", "expires", "claims"], ["expiresIn"]], publish: [["channel", "data"], ["event", "id", "text", "key", kRetry], []], publishMany: [["events"], ["key", kRetry], []], remove: [["channel"], ["key", kRetry], []], values: [["channels"], ["match", kRetry], []], write: [["channel", "source"], ["format", "new", "run", "ttl", "writerTimeout", "window", "explain", kRetry], []], respond: [["prefix", "source"], ["waitUntil", "onError", "ttl", "writerTimeout", "window", "explain", kRetry], []], stop: [["channel"], ["run", kRetry], []], subscribe: [["channels"], ["match", "lastEventId", "last", "signal", kRetry], []], resumableFetch: [[], ["node", "token", "withCredentials", "onrun", kRetry, "fetch"], []] };
+var kMaxWarnings = 100;
+var warned = /* @__PURE__ */ new Set();
+function warnOnce(kind, message = kind) {
+  if (warned.has(kind) || warned.size === kMaxWarnings) return;
+  warned.add(kind);
+  console.warn(`sse-cluster: ${message}`);
+}
+function typeOf(value) {
+  if (value === void 0 || value === null) return `${value}`;
+  if (Array.isArray(value)) return "an array";
+  return typeof value === "object" ? "an object" : `a ${typeof value}`;
+}
+function checkOptions(method, options, count) {
+  const [positional, known, aliases] = kSignatures[method];
+  const warn2 = (mistake) => warnOnce(`${method}: ${mistake}; call ${method}(${[...positional, `{ ${known.join(", ")} }`].join(", ")})`);
+  if (count > positional.length + 1) warn2("the arguments after the options are ignored");
+  if (options === void 0 || options === null) return {};
+  if (typeOf(options) !== "an object") {
+    warn2(`expected an object of options, got ${typeOf(options)}, which is ignored`);
+    return {};
+  }
+  for (const name of Object.keys(options)) {
+    if (!known.includes(name) && !aliases.includes(name)) warn2(`the option "${name.slice(0, 64)}" is unknown`);
+  }
+  return options;
+}
+function millisecondsOf(name, seconds) {
+  if (seconds === void 0 || seconds === null) return void 0;
+  const ms = 1e3 * Number(seconds);
+  if (!Number.isNaN(ms)) return Math.max(ms, 0);
+  const found = typeof seconds === "number" ? seconds : typeOf(seconds);
+  throw new TypeError(`${name}: expected a number of seconds, got ${found}`);
+}
+var kMaxLines = 500;
+var kMaxBytes = 256 << 10;
+var encoder = new TextEncoder();
+async function publishOne(changes, event, { key, retryMs }) {
+  if (key) return (await publishBatch(changes, [event], { key, retryMs }))[0];
+  const line = JSON.stringify(event);
+  const channels = [event.channel];
+  return changes.inOrder({ channels, line, retryMs, send: (turn, lines) => sendMerged(changes, turn, lines) });
+}
+async function publishBatch(changes, events, { key, retryMs }) {
+  const channels = /* @__PURE__ */ new Set();
+  const lines = Array.from(events, (event) => {
+    for (const name of [event?.channel ?? [], event?.channels ?? []].flat()) channels.add(name);
+    return JSON.stringify(event);
+  });
+  const send2 = async (turn) => [await sendInParts(changes, turn, lines, key || randomId())];
+  return changes.inOrder({ channels: [...channels], retryMs, send: send2 }).catch((error) => {
+    if (!(error instanceof ClusterError)) throw error;
+    return lines.map(() => error);
+  });
+}
+async function sendInParts(changes, turn, all, key) {
+  const results = [];
+  let outage;
+  for (const lines of split(all)) {
+    const ownKey = `${encodeURIComponent(key)}/${results.length}`;
+    const part = outage ? Array(lines.length).fill(outage) : await send(changes, turn, lines, { key: ownKey });
+    outage = part.find((result) => result instanceof Unavailable);
+    results.push(...part);
+  }
+  return results;
+}
+async function sendMerged(changes, turn, lines) {
+  const results = await send(changes, turn, lines, { key: `${randomId()}/0`, keepsOrder: true });
+  const isTooLarge = results.every((result) => typeof result !== "string" && result.status === 413);
+  if (lines.length === 1 || !isTooLarge) return results;
+  const half = lines.length >> 1;
+  const first = await sendMerged(changes, turn, lines.slice(0, half));
+  return [...first, ...await sendMerged(changes, turn, lines.slice(half))];
+}
+function* split(lines) {
+  let part = [];
+  let bytes = 0;
+  for (const line of lines) {
+    const size = encoder.encode(line).length + 1;
+    if (part.length === kMaxLines || part.length > 0 && bytes + size > kMaxBytes) {
+      yield part;
+      part = [];
+      bytes = 0;
+    }
+    part.push(line);
+    bytes += size;
+  }
+  if (part.length > 0) yield part;
+}
+async function send(changes, turn, lines, { key, keepsOrder = false }) {
+  const results = [];
+  let firstOpen = 0;
+  const isOpen = (i) => i >= firstOpen && (results[i] === void 0 || results[i] instanceof Unavailable);
+  const headers = { "content-type": "application/x-ndjson", "idempotency-key": key };
+  const call = { method: "POST", headers, body: lines.join("\n") };
+  const check = ({ status, body }) => {
+    if (body.results?.length !== lines.length) throw errorOf(status, {});
+    for (const [i, line] of body.results.entries()) {
+      const { detail, code } = line;
+      if (isOpen(i)) results[i] = line.status ? errorOf(line.status, { detail, code }) : line.id;
+    }
+    if (keepsOrder) firstOpen = results.map((result) => typeof result).lastIndexOf("string") + 1;
+    const temporary = results.find((_, i) => isOpen(i));
+    if (!temporary) return;
+    call.body = lines.map((line, i) => isOpen(i) ? line : "{}").join("\n");
+    throw temporary;
+  };
+  try {
+    const query = `${new URLSearchParams(changes.query)}`;
+    await changes.request(turn, query ? `/publish?${query}` : "/publish", call, { check });
+    return results;
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return lines.map((_, i) => results[i] ?? error);
+  }
+}
+var kClockErrorMs = 2e3;
+var NodeClock = class {
+  #offsetMs = 0;
+  get offsetMs() {
+    return this.#offsetMs;
+  }
+  now() {
+    return Math.round(Date.now() + this.#offsetMs);
+  }
+  set(nodeMs) {
+    this.#offsetMs = nodeMs - Date.now();
+  }
+  check(header, elapsedMs) {
+    if (!/^\d{1,15}$/.test(header ?? "")) return;
+    const nodeMs = Number(header);
+    const now = this.now();
+    if (now < nodeMs || now - elapsedMs > nodeMs) this.set(nodeMs);
+  }
+};
+var kResponseMs = 1e3;
+var kMaxExtraHoldMs = 6e4;
+var Changes = class {
+  #nodes;
+  #ordering;
+  #maxExtraHoldMs;
+  #clock = new NodeClock();
+  constructor(nodes, waitsForPeers, maxExtraHoldMs = kMaxExtraHoldMs) {
+    this.query = waitsForPeers ? { wait: "brief" } : {};
+    this.#nodes = nodes;
+    this.#maxExtraHoldMs = maxExtraHoldMs;
+    this.#ordering = new Ordering(nodes.retryTimeoutMs);
+  }
+  inOrder(call) {
+    return this.#ordering.run(call);
+  }
+  async request(turn, path, call, checks) {
+    if (turn.holdUntil > performance.now()) await sleep(turn.holdUntil - performance.now());
+    let isSlow = false;
+    const attempt = async (node) => {
+      const { size } = new Blob([call.body ?? ""]);
+      const sendingMs = uploadMs(size, isSlow);
+      try {
+        const first = await this.#attempt(turn, node + path, call, sendingMs);
+        if (!isPastDeadline(first)) return first;
+        isSlow = true;
+        return await this.#attempt(turn, node + path, call, uploadMs(size, isSlow));
+      } catch (error) {
+        if (isTimeout(error) && !isSlow && turn.since !== void 0) turn.since += sendingMs;
+        isSlow ||= isTimeout(error);
+        throw error;
+      }
+    };
+    return this.#nodes.retry(turn, attempt, checks);
+  }
+  async #attempt(turn, url, call, sendingMs) {
+    const validMs = kSilenceMs + sendingMs - kResponseMs;
+    const began = performance.now();
+    const { offsetMs } = this.#clock;
+    const abandon = () => turn.abandoned.push({ until: began + validMs + kClockErrorMs, offsetMs });
+    const headers = { ...call.headers, "publish-deadline": `${this.#clock.now() + validMs}` };
+    try {
+      const reply = await this.#nodes.attempt(url, { ...call, headers }, kSilenceMs, sendingMs);
+      if (isPastDeadline(reply)) this.#clock.set(reply.body.now);
+      else this.#clock.check(reply.headers.get("node-time"), performance.now() - began);
+      if (isFromProxy(reply)) abandon();
+      return reply;
+    } catch (error) {
+      if (error instanceof Unavailable && mayHaveConnected(error)) abandon();
+      throw error;
+    } finally {
+      this.#updateHold(turn);
+    }
+  }
+  #updateHold(turn) {
+    for (const { until, offsetMs } of turn.abandoned) {
+      const aheadMs = Math.min(Math.max(offsetMs - this.#clock.offsetMs, 0), this.#maxExtraHoldMs);
+      turn.holdUntil = Math.max(turn.holdUntil, until + aheadMs);
+    }
+  }
+};
+function isPastDeadline({ status, body }) {
+  return status === 503 && Number.isFinite(body.now);
+}
+function isFromProxy({ status, body }) {
+  return (status >= 500 || status === 408 || status === 499) && body.detail === void 0;
+}
+var OPTION_NAMES2 = ["node", "token", "withCredentials"];
+var MAX_EXTRA_HOLD_MS = 2e3;
+function createPublisher(options = {}) {
+  if (typeOf(options) !== "an object") {
+    throw new TypeError(`publisher: expected options, got ${typeOf(options)}; pass the channel to publish()`);
+  }
+  warnOfMistakes([], options, OPTION_NAMES2);
+  const node = new URL(".", nodeUrl(browser, options.node)).href;
+  const waitsForPeers = true;
+  const changes = new Changes(new PageNodes({ ...options, node }), waitsForPeers, MAX_EXTRA_HOLD_MS);
+  return { async publish(channel, data, settings) {
+    const { event, id, text, key, retryTimeout } = checkOptions("publish", settings, arguments.length);
+    checkEvent(channel, data, text);
+    const retryMs = millisecondsOf("retryTimeout", retryTimeout);
+    const publication = { channel, event, id, [text ? "text" : "data"]: data };
+    const result = await publishOne(changes, publication, { key, retryMs });
+    if (typeof result !== "string") throw result;
+    return result;
+  } };
+}
+function checkEvent(channel, data, text) {
+  if (typeof channel !== "string") throw new TypeError(`publish: expected a channel name, got ${typeOf(channel)}`);
+  if (text && typeof data !== "string") {
+    throw new TypeError(`publish: expected a string with the option text, got ${typeOf(data)}`);
+  }
+  if (data === void 0) throw new TypeError("publish: expected data, got undefined; pass null if there is none");
 }
 function parseVector(text) {
   return Object.fromEntries([...text.matchAll(/(\d+)-(\w+)/g)].map(([, number, epoch]) => [epoch, Number(number)]));
@@ -1953,4 +2710,7 @@ function subscribe(channels, options) {
 function values(query, options) {
   return new PageValues(browser, ...splitQuery(query, optionsAmong("values", options, arguments[2])));
 }
-export { subscribe, values };
+function publisher(options) {
+  return createPublisher(options);
+}
+export { publisher, subscribe, values };

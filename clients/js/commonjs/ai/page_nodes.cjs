@@ -22,6 +22,7 @@ __export(stdin_exports, {
   PageNodes: () => PageNodes
 });
 module.exports = __toCommonJS(stdin_exports);
+var import_errors = require("../server/errors.cjs");
 var import_nodes = require("../server/nodes.cjs");
 const kRetryMs = 3e4;
 const kTokenReuseMs = 6e4;
@@ -43,12 +44,22 @@ class PageNodes extends import_nodes.Nodes {
    * @param {Call} call
    */
   async open(url, call) {
-    const response = await super.open(url, call);
+    const response = await this.#openOnce(url, call);
     if (!this.#tokens || response.status !== 401 && response.status !== 403) return response;
     void response.body?.cancel().catch(() => {
     });
     this.#tokens.clear();
-    return super.open(url, call);
+    return this.#openOnce(url, call);
+  }
+  /**
+   * @param {string} url
+   * @param {Call} call
+   */
+  #openOnce(url, call) {
+    return super.open(url, call).catch((error) => {
+      if (error instanceof import_errors.Denied) this.#tokens?.clear();
+      throw error;
+    });
   }
 }
 class TokenCache {

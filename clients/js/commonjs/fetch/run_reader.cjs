@@ -30,12 +30,16 @@ var import_vector = require("../vector.cjs");
 var import_run_status = require("./run_status.cjs");
 const kPassDelaysMs = [0, 500, 1e3, 2e3];
 const kIdleMs = 3e3;
+const kPassesBeforeRestart = 3;
+const kCheckpointEvents = 256;
+const kBeginning = { count: 0, checksum: 0, seen: {} };
 class RunReader {
   #nodes;
   #channel;
   #retryMs;
   #signal;
-  #delivered = { count: 0, checksum: 0 };
+  #delivered = kBeginning;
+  #checkpoints = { older: kBeginning, newer: kBeginning };
   /** The number of passes that have failed since the last new event. */
   #failures = 0;
   /**
@@ -51,45 +55,68 @@ class RunReader {
   }
   async *blocks() {
     let connectMs = Math.min(this.#retryMs, this.#nodes.retryTimeoutMs);
+    let start = kBeginning;
     for (; ; ) {
-      const error = yield* this.#pass(connectMs);
+      const error = yield* this.#pass(start, connectMs);
       this.#signal.throwIfAborted();
       if (!error) return;
       if (this.#failures === kPassDelaysMs.length) throw error;
       if (this.#failures > 0) this.#nodes.leave(this.#nodes.current);
+      start = this.#startAfter(error);
       await (0, import_abort.sleep)(kPassDelaysMs[this.#failures++], this.#signal);
       connectMs = this.#retryMs;
     }
   }
   /**
+   * Goes back no further than necessary, because a long run is slow to read again, and may have lost its beginning.
+   * @param {Error} error `Unavailable` if the stream has only stalled.
+   */
+  #startAfter(error) {
+    if (this.#failures >= kPassesBeforeRestart) return kBeginning;
+    return error instanceof import_errors.Unavailable ? this.#delivered : this.#checkpoints.older;
+  }
+  /**
    * Returns nothing if the run is complete, and an error if another pass may succeed. It throws permanent errors.
+   * @param {Position} start
    * @param {number} connectMs
    * @returns {AsyncGenerator<string, Error | undefined, void>}
    */
-  async *#pass(connectMs) {
-    const read = { count: 0, checksum: 0 };
-    for await (const event of this.#consecutiveEvents(connectMs)) {
+  async *#pass(start, connectMs) {
+    let { count, checksum } = start;
+    const seen = { ...start.seen };
+    for await (const event of this.#consecutiveEvents(start, seen, connectMs)) {
       if (event instanceof Error) return event;
-      if (event.ended) return read.count < this.#delivered.count ? this.#replaced() : void 0;
+      if (event.ended) return count < this.#delivered.count ? this.#replaced() : void 0;
       const block = blockOf(event);
-      read.count += 1;
-      read.checksum = extendChecksum(read.checksum, block);
-      if (read.count === this.#delivered.count && read.checksum !== this.#delivered.checksum) return this.#replaced();
-      if (read.count <= this.#delivered.count) continue;
-      this.#delivered = { ...read };
-      this.#failures = 0;
+      count += 1;
+      checksum = extendChecksum(checksum, block);
+      if (count === this.#delivered.count && checksum !== this.#delivered.checksum) return this.#replaced();
+      if (count <= this.#delivered.count) continue;
+      this.#advance({ count, checksum, seen: { ...seen }, id: event.id, identity: event.identity });
       yield block;
     }
     return this.#lost("some of its events have expired or are missing; load the saved response instead");
   }
+  /** @param {Position} next */
+  #advance(next) {
+    const { newer } = this.#checkpoints;
+    const isDue = next.count - newer.count > kCheckpointEvents;
+    if (isDue && epochOf(this.#delivered) === epochOf(next)) {
+      this.#checkpoints = { older: newer, newer: this.#delivered };
+    }
+    this.#delivered = next;
+    this.#failures = 0;
+  }
   /**
    * Yields the run's events for as long as they are certain to be consecutive, or an error if the stream has stalled.
+   * @param {Position} start
+   * @param {Vector} seen It is extended with each event.
    * @param {number} retryMs
    */
-  async *#consecutiveEvents(retryMs) {
-    const events = (0, import_reader.readEvents)(this.#nodes, [this.#channel], { withOrigin: true, retryMs, signal: this.#signal });
-    const seen = {};
-    let previous;
+  async *#consecutiveEvents(start, seen, retryMs) {
+    const options = { lastEventId: start.id, withOrigin: true, retryMs, signal: this.#signal };
+    const events = (0, import_reader.readEvents)(this.#nodes, [this.#channel], options);
+    let previous = start === kBeginning ? void 0 : start;
     let hasGap = false;
     try {
       for (let event; event = await this.#nextUnlessStalled(events, seen); ) {
@@ -159,9 +186,9 @@ class RunReader {
   }
 }
 function mayRepeatBytes(previous, next) {
-  const epochOf = ({ identity = {} }) => Object.keys(identity)[0];
   return previous.connection !== next.connection && epochOf(previous) !== epochOf(next);
 }
+const epochOf = ({ identity = {} }) => Object.keys(identity)[0];
 function blockOf({ event, data }) {
   return `${event === "message" ? "" : `event: ${event}
 `}data: ${data.replaceAll("\n", "\ndata: ")}

@@ -33,15 +33,18 @@ const kMaxExtraHoldMs = 6e4;
 class Changes {
   #nodes;
   #ordering;
+  #maxExtraHoldMs;
   #clock = new import_clock.NodeClock();
   /**
    * @param {Nodes} nodes
    * @param {boolean} waitsForPeers
+   * @param {number} maxExtraHoldMs How much longer the next call may wait if a deadline came from a clock that was ahead.
    */
-  constructor(nodes, waitsForPeers) {
+  constructor(nodes, waitsForPeers, maxExtraHoldMs = kMaxExtraHoldMs) {
     this.query = /** @type {Record<string, string>} */
     waitsForPeers ? { wait: "brief" } : {};
     this.#nodes = nodes;
+    this.#maxExtraHoldMs = maxExtraHoldMs;
     this.#ordering = new import_ordering.Ordering(nodes.retryTimeoutMs);
   }
   /**
@@ -109,7 +112,7 @@ class Changes {
    */
   #updateHold(turn) {
     for (const { until, offsetMs } of turn.abandoned) {
-      const aheadMs = Math.min(Math.max(offsetMs - this.#clock.offsetMs, 0), kMaxExtraHoldMs);
+      const aheadMs = Math.min(Math.max(offsetMs - this.#clock.offsetMs, 0), this.#maxExtraHoldMs);
       turn.holdUntil = Math.max(turn.holdUntil, until + aheadMs);
     }
   }
