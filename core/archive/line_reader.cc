@@ -18,6 +18,12 @@ constexpr char32_t kReplacementCharacter = 0xFFFD;
 
 Error unreadableFile() { return {Code::System, std::string("cannot be read: ") + std::strerror(errno)}; }
 
+/// Whether `sse-cluster export` wrote `line` to standard error. A terminal, as in `docker exec -t`, mixes such lines
+/// into the data.
+bool isExportMessage(std::string_view line) {
+  return line.starts_with("export: ") || line.starts_with("waiting: ") || line.starts_with("--insecure: ");
+}
+
 }  // namespace
 
 Result<void> LineReader::forEachLine(const Visitor& visit) {
@@ -43,6 +49,8 @@ Result<void> LineReader::forEachLine(const Visitor& visit) {
     }
     text.erase(0, start);
   }
+  // If the export failed before it wrote any data, the visitor's error quotes the reason.
+  if (!has_data_ && !last_message_.empty()) return visit(last_message_);
   return text.empty() ? Result<void>() : visitLine(text, visit);
 }
 
@@ -92,6 +100,11 @@ void LineReader::appendUtf16(std::string_view block, std::string& text) {
 
 Result<void> LineReader::visitLine(std::string_view line, const Visitor& visit) {
   const auto content = line.substr(0, line.find_last_not_of("\r\n") + 1);
+  if (isExportMessage(content)) {
+    last_message_ = content;
+    return {};
+  }
+  has_data_ = true;
   if (has_trailer_ && content.empty()) return {};
   has_trailer_ = content.starts_with(R"({"type":"trailer",)") && content.ends_with('}');
   const bool ends_with_crlf = line.ends_with("\r\n");

@@ -11,7 +11,8 @@
 namespace sse::archive {
 
 /// Reads the lines of an export file, and undoes what Windows and editors do to text: UTF-16, a byte order mark, CRLF,
-/// and missing or extra line breaks at the end. The file's checksum then shows whether the original was recovered.
+/// and missing or extra line breaks at the end. It also skips the export command's own messages. The file's checksum
+/// then shows whether the original was recovered.
 /// Each object reads its file once. Used by one thread, on which it blocks.
 class LineReader {
  public:
@@ -38,6 +39,8 @@ class LineReader {
   std::FILE* stream_;
   Encoding encoding_ = Encoding::Utf8;
   char32_t high_surrogate_ = 0;  ///< the first half of a surrogate pair, which can span two blocks
+  std::string last_message_;
+  bool has_data_ = false;  ///< whether any line was not a message
   bool has_crlf_ = false;
   bool has_trailer_ = false;
 };

@@ -21,11 +21,6 @@ Error OutputFile::systemError(const char* action) const {
 }
 
 Result<void> OutputFile::open() {
-  // A terminal mixes the progress messages into the data, even if the output of `docker exec -t` is redirected.
-  if (path_ == "-" && ::isatty(STDOUT_FILENO) != 0) {
-    return invalid(
-        "standard output is a terminal; name a file or redirect the output, and run docker or kubectl without -t");
-  }
   if (path_ == "-") return {};
   // Renaming would replace a device or a link such as /dev/stdout, instead of writing to it.
   if (struct stat existing{}; ::lstat(path_.c_str(), &existing) == 0 && !S_ISREG(existing.st_mode)) {

@@ -1,6 +1,6 @@
 // Export files that have passed through Windows, an editor or a terminal.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { exported, storages } from '../../harness/exports.mjs';
 import { exportText, importInto, prepared, saved } from '../../harness/import.mjs';
 import { binary } from '../../harness/process.mjs';
@@ -30,6 +30,7 @@ async function assertRestores(stage, bytes) {
 
 for (const [name, bytes] of Object.entries({
   'a byte order mark, CRLF and an empty last line': crlf(`\uFEFF${original}\n`),
+  'messages of the command': `--insecure: not verified\n${original.replace('\n', '\nwaiting: busy\nexport: 5%\n')}`,
   'UTF-16 and CRLF': utf16(crlf(original)),
   'big-endian UTF-16 and no final line break': utf16(original.trimEnd()).swap16(),
 })) {
@@ -47,6 +48,8 @@ scenario('an export that PowerShell has garbled is rejected with a command that 
 scenario('a converted export that has lost text is rejected with the cause', async (stage) => {
   for (const [bytes, expected] of [
     [crlf(original.replace('ü', '?')), /checksum does not match.*CRLF.*binary mode/],
+    [crlf(original.replace(/\{"type":"trailer".*\n/, 'export: found 1 open run\n')), /truncated: expected a trailer/],
+    ['export: cannot connect\r\n', /cannot connect/],
     [utf16(original).subarray(0, 5001), /truncated in the middle of this line; nothing was written/],
   ]) {
     const { code, stderr } = await importFile(stage, bytes);
@@ -55,10 +58,11 @@ scenario('a converted export that has lost text is rejected with the cause', asy
   }
 });
 
-scenario('an export to a terminal fails', async (stage) => {
-  const node = await stage.prepare().start();
+scenario('an export through a terminal, as with docker exec -t, restores the original events', async (stage) => {
+  const { node } = await importFile(stage, original);
+  await node.start();
   const command = `'${binary}' export - http://127.0.0.1:${node.port}`;
-  const { status, stdout } = spawnSync('script', ['-qec', command, '/dev/null'], { encoding: 'utf8', timeout: 30_000 });
-  assert.equal(status, 1);
-  assert.match(stdout, /is a terminal.*without -t/);
+  const output = execFileSync('script', ['-qec', command, '/dev/null'], { encoding: 'utf8', maxBuffer: Infinity });
+  assert.match(output, /\r\nexport: wrote 2 events/);
+  await assertRestores(stage, output);
 });
