@@ -17,7 +17,7 @@ std::string Endpoint::text() const {
 Result<Endpoint> Endpoint::of(std::string_view text, std::uint16_t usual_port) {
   if (text.find('/') != std::string_view::npos) {
     return invalid(
-        "expected host:port, got a database number; only database 0 is supported, so use "
+        "expected host:port, got a database number; select a database with redis.url, or use "
         "redis.prefix to share a server");
   }
   Url url;
@@ -86,6 +86,7 @@ Result<RedisConfig> RedisConfig::of(const Settings& settings, Host& host) {
       return invalid("redis.url: cannot be combined with redis.servers or redis.sentinels; remove one of them");
     }
     config.servers = {Endpoint{url->host, url->port}};
+    config.database = url->database;
   }
   return config;
 }

@@ -29,6 +29,7 @@ struct RedisConfig {
   std::vector<Endpoint> servers;    ///< tried in turn
   std::vector<Endpoint> sentinels;  ///< queried for the master; if empty, `servers` is used
   std::string master;               ///< the master's name in the sentinels' configuration
+  std::uint32_t database = 0;
   NameService names = DialTarget().names;
   std::unique_ptr<Credentials> credentials = std::make_unique<Credentials>();  ///< never null
 

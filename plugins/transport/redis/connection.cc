@@ -27,7 +27,8 @@ Error errorOf(std::string_view text) {
   const auto word = text.substr(0, text.find(' '));
   for (const auto& [known, code] : kCodes) {
     if (word != known) continue;
-    return {code, std::string(text) + (code == Code::Unauthenticated ? " See redis.user and redis.password" : "")};
+    const char* hint = code == Code::Unauthenticated ? " See redis.user and redis.password, or redis.url" : "";
+    return {code, std::string(text) + hint};
   }
   return {Code::System, std::string(text)};
 }

@@ -40,8 +40,9 @@ Result<void> Credentials::loadUrl(const Settings& settings, Host& host) {
 Result<void> Credentials::acceptUrl(const std::string& text) {
   auto url = ServerUrl::parse(text);
   if (!url) return url.error();
-  if (url_ && (url->host != url_->host || url->port != url_->port || url->tls != url_->tls)) {
-    return invalid("the scheme, host or port has changed; restart the node to use the new URL");
+  if (url_ && (url->host != url_->host || url->port != url_->port || url->tls != url_->tls ||
+               url->database != url_->database)) {
+    return invalid("the scheme, host, port or database has changed; restart the node to use the new URL");
   }
   if (password_ && !url->password.value_or("").empty()) {
     return invalid("the URL has a password, and redis.password is also set; remove one of them");

@@ -137,12 +137,12 @@ Result<void> Redis::reload(std::string_view settings_json) {
   auto next = RedisConfig::of(Settings(settings_json), *host_);
   if (!next) return next.error();
   const bool changes_tls = next->credentials->usesTls() != config_->credentials->usesTls();
-  const bool changes_server = next->servers != config_->servers || next->sentinels != config_->sentinels;
+  const bool changes_server =
+      next->servers != config_->servers || next->sentinels != config_->sentinels || next->database != config_->database;
   // The password in a URL belongs to that URL's server, and must not be sent to another one.
   if ((next->credentials->url() || config_->credentials->url()) && (changes_tls || changes_server)) {
     const std::string text =
-        "redis.url: the scheme, host or port has changed; the node uses the previous server and credentials until it "
-        "restarts";
+        "redis.url: the scheme, host, port or database has changed; the node uses the previous URL until it restarts";
     host_->log().write(Level::Warning, kUrlChanged, text);
     warnings_.tell(*host_, {.id = kUrlChanged, .text = text, .about = "redis"});
     return {};

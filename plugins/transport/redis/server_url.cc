@@ -1,6 +1,7 @@
 #include "transport/redis/server_url.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "sse/form.h"
@@ -41,14 +42,17 @@ Error describeOtherFormat(std::string_view text) {
   return invalid(expected);
 }
 
-Result<void> checkDatabase(std::string_view number) {
-  if (number.empty() || number == "0") return {};
-  return invalid("only database 0 is supported; remove the database number, and use redis.prefix to share a server");
+Result<void> parseDatabase(std::string_view number, ServerUrl& url) {
+  if (number.ends_with('/')) number.remove_suffix(1);
+  if (number.empty()) return {};
+  const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), url.database);
+  if (error == std::errc() && end == number.data() + number.size()) return {};
+  return invalid("expected a number for the database, as in redis://HOST/1");
 }
 
 /// Unknown parameters are errors, because ignoring one could connect with less security than it asks for.
 Result<void> applyUrlParameter(std::string_view name, std::string_view value, ServerUrl& url) {
-  if (name == "db") return checkDatabase(value);
+  if (name == "db") return parseDatabase(value, url);
   // These tune other client libraries.
   if (name == "family" || name == "protocol" || name == "decode_responses" || name.ends_with("timeout")) return {};
   if ((name == "ssl" || name == "tls") && (value == "true" || value == "false")) {
@@ -74,7 +78,7 @@ Result<void> parseUrlLocation(std::string_view text, ServerUrl& url) {
   }
   url.host = std::move(address.host);
   url.port = address.port;
-  auto outcome = checkDatabase(path);
+  auto outcome = parseDatabase(path, url);
   while (outcome && !text.empty()) {
     auto value = takeUrlPart(text, '&');
     const auto name = takeUrlPart(value, '=');

@@ -81,15 +81,31 @@ void sendAuth(Connection& connection, Credentials& source, Connection::Done done
   }
 }
 
+/// Sends nothing for database 0, because some services and ACLs do not allow SELECT.
+void selectDatabase(Connection& connection, std::uint32_t database) {
+  if (database == 0) return;
+  const auto number = std::to_string(database);
+  connection.send({"SELECT", number}, [&connection, number](const Result<Reply>& reply) {
+    if (reply) return;
+    connection.fail({reply.error().code, "cannot select database " + number + " of redis.url: " + reply.error().text});
+  });
+}
+
 }  // namespace
 
 void logIn(Connection& connection, const RedisConfig& config, std::function<void(const ServerInfo& info)> done) {
   sendAuth(connection, *config.credentials, [&connection](const Result<Reply>& reply) {
     if (!reply) connection.fail(reply.error());
   });
-  connection.send({"INFO"}, [&connection, done = std::move(done)](const Result<Reply>& reply) {
+  selectDatabase(connection, config.database);
+  connection.send({"INFO"}, [&connection, &config, done = std::move(done)](const Result<Reply>& reply) {
     if (!reply) return connection.fail(reply.error());
-    done(ServerInfo::of(textOf(**reply)));
+    const auto info = ServerInfo::of(textOf(**reply));
+    // Valkey 9 can allow SELECT in a cluster, but the checks for slot migrations assume a single database.
+    if (info.mode == "cluster" && config.database != 0) {
+      return connection.fail({Code::Unsupported, "a cluster requires database 0; remove the number from redis.url"});
+    }
+    done(info);
   });
 }
 

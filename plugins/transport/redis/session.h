@@ -49,7 +49,8 @@ struct ServerInfo {
   [[nodiscard]] bool evicts() const { return max_memory > 0 && !eviction.empty() && eviction != "noeviction"; }
 };
 
-/// Authenticates and reads INFO. If either fails, it ends the connection instead of calling `done`. [control]
+/// Authenticates, selects the database and reads INFO. If a step fails, it ends the connection instead of calling
+/// `done`, so callers must wait for `done` before they send commands. [control]
 void logIn(Connection& connection, const RedisConfig& config, std::function<void(const ServerInfo& info)> done);
 
 /// This node's two connections to one server process: one for commands, and one for the feed, which blocks waiting for

@@ -73,6 +73,33 @@ scenario('a URL file rotates the user and password, but a new server needs a res
   await load.assertNothingFailed();
 });
 
+scenario('nodes share events only within their database, also after a reload and a reconnection', async (stage) => {
+  const server = await redisServer(stage, []);
+  const urlOf = (database) => `redis://localhost:${server.port}/${database}`;
+  const file = new SecretFile(stage, urlOf(1));
+  const redis = [{ url_file: file.path }, { url: urlOf(1) }, { url: urlOf(2), batch: true }];
+  const nodes = await redisNodes(stage, 3, { redis });
+  const [first, second, separate] = nodes;
+  file.write(urlOf(2));
+  await causes([first], 'redis-url-changed', () => first.program.signal('SIGHUP'));
+  await causes(nodes, 'redis-back', () => server.cli('CLIENT', 'KILL', 'TYPE', 'normal'));
+
+  const readers = await Promise.all([second, separate].map((node) => stage.subscribe(node, '/subscribe/news')));
+  await call(first, 'POST', '/publish/news', { body: 'one', headers: text });
+  await call(separate, 'POST', '/publish/news', { body: 'two', headers: text });
+  assert.equal((await readers[0].next()).data, 'one');
+  assert.equal((await readers[1].next()).data, 'two');
+  assert.deepEqual((await server.cli('INFO', 'keyspace')).match(/^db\d+/gm), ['db1', 'db2']);
+});
+
+scenario('a node does not fall back to database 0 if the server lacks its database', async (stage) => {
+  const server = await redisServer(stage, ['--databases', '1']);
+  const node = stage.prepare({ transport: 'redis', redis: { url: `redis://${server.address}/1` } });
+  node.spawn();
+  await until('the node names the cause', () => /cannot select database 1.*out of range/.test(node.log), 15_000);
+  assert.doesNotMatch(await server.cli('INFO', 'keyspace'), /db0/);
+});
+
 scenario('a password that the server quotes in its error is not logged', async (stage) => {
   const server = await redisServer(stage, ['--rename-command', 'AUTH', '']);
   const file = new SecretFile(stage, `redis://${server.address}`);
@@ -86,7 +113,7 @@ scenario('check does not show the password of a URL, even if it is in the wrong 
   const url = `redis://default:${password}@localhost`;
   for (const [args, status, expected] of [
     [['--redis.url', url], 0, /valid/],
-    [['--redis.url', `${url}/3`], 78, /only database 0/],
+    [['--redis.url', `${url}/cache`], 78, /number for the database/],
     [['--redis.servers', url], 78, /use redis\.url/],
     [['--redis.servers', 'localhost:6380,password=hunter2,ssl=True'], 78, /use redis\.url/],
     [['--redis.url_file', url], 78, /set redis\.url instead/],

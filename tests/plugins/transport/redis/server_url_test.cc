@@ -51,10 +51,19 @@ TEST_CASE("the scheme or a parameter enables TLS, and no parameter disables it")
   CHECK_FALSE(ServerUrl::parse("redis://h")->tls);
 }
 
+TEST_CASE("the path or a parameter selects the database") {
+  for (const char* text : {"redis://h/12", "redis://:a/3@h:1/12/", "redis://h?db=12", "redis://h/0?db=12"}) {
+    CAPTURE(text);
+    const auto url = ServerUrl::parse(text);
+    REQUIRE(url.ok());
+    CHECK(url->database == 12);
+  }
+}
+
 TEST_CASE("an unusable URL is explained without its password") {
   for (const auto& row : {
-           std::pair{"redis://:hunter2@h/1", "redis.prefix"},
-           {"redis://:hunter2@h?db=1", "redis.prefix"},
+           std::pair{"redis://:hunter2@h/1x", "number for the database"},
+           {"redis://:hunter2@h?db=-1", "number for the database"},
            {"redis://default:hunter2", "invalid host or port"},
            {"redis://:hunter2@", "invalid host or port"},
            {"redis://h?password=a@hunter2", "in front of the host"},

@@ -40,7 +40,7 @@ TEST_CASE("a setting that cannot be is named") {
   CHECK(says(problemOf({{"redis.sentinels", {"a:b"}}}), "redis.sentinels: expected host:port"));
   CHECK(says(problemOf({{"redis.servers", nlohmann::json::array()}}), "redis.servers: expected at least one"));
   CHECK(problemOf({{"redis.servers", nlohmann::json::array()}, {"redis.sentinels", {"a"}}}).empty());
-  CHECK(says(problemOf({{"redis.servers", {"a:6379/2"}}}), "only database 0 is supported"));
+  CHECK(says(problemOf({{"redis.servers", {"a:6379/2"}}}), "select a database with redis.url"));
   CHECK(says(problemOf({{"redis.user", "sse"}}), "redis.password: expected"));
   CHECK(says(problemOf({{"redis.prefix", "{a}"}}), "redis.prefix: expected"));
   CHECK(says(problemOf({{"redis.ca_file", "ca.pem"}}), "redis.ca_file: requires redis.tls"));
