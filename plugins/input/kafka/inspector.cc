@@ -53,7 +53,7 @@ Result<std::int32_t> Inspector::partitionCount(const std::string& topic) const {
   return count;
 }
 
-std::optional<std::int64_t> Inspector::tombstoneRetentionMs(const std::string& topic) const {
+Result<std::optional<std::int64_t>> Inspector::tombstoneRetentionMs(const std::string& topic) const {
   constexpr std::int64_t kOneDayMs = 86'400'000;
   auto* resource = rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic.c_str());
   auto* options = rd_kafka_AdminOptions_new(client_, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS);
@@ -61,13 +61,18 @@ std::optional<std::int64_t> Inspector::tombstoneRetentionMs(const std::string& t
   auto* queue = rd_kafka_queue_new(client_);
   rd_kafka_DescribeConfigs(client_, &resource, 1, options, queue);
   auto* response = rd_kafka_queue_poll(queue, kTimeoutMs);
+  const auto error = response == nullptr ? RD_KAFKA_RESP_ERR__TIMED_OUT : rd_kafka_event_error(response);
   auto settings = topicSettings(response);
   rd_kafka_event_destroy(response);
   rd_kafka_queue_destroy(queue);
   rd_kafka_AdminOptions_destroy(options);
   rd_kafka_ConfigResource_destroy(resource);
-  if (settings["cleanup.policy"] == "delete") return std::nullopt;
-  return parseNumber<std::int64_t>(settings["delete.retention.ms"]).value_or(kOneDayMs);
+  // Negative errors come from librdkafka, not from a broker.
+  if (error < RD_KAFKA_RESP_ERR_NO_ERROR && error != RD_KAFKA_RESP_ERR__UNSUPPORTED_FEATURE) {
+    return Error{Code::Unavailable, "cannot fetch the settings of " + topic + ": " + rd_kafka_err2str(error)};
+  }
+  if (settings["cleanup.policy"] == "delete") return std::optional<std::int64_t>();
+  return std::optional(parseNumber<std::int64_t>(settings["delete.retention.ms"]).value_or(kOneDayMs));
 }
 
 }  // namespace sse::kafka

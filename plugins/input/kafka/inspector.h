@@ -21,9 +21,9 @@ class Inspector {
   [[nodiscard]] Positions offsetsAt(const Positions& times) const;
   /// Returns 0 if the topic does not exist.
   [[nodiscard]] Result<std::int32_t> partitionCount(const std::string& topic) const;
-  /// Returns the topic's `delete.retention.ms`, or nothing if the topic is not compacted. If the query fails, as it
-  /// does without the DescribeConfigs permission, it returns Kafka's default.
-  [[nodiscard]] std::optional<std::int64_t> tombstoneRetentionMs(const std::string& topic) const;
+  /// Returns the topic's `delete.retention.ms`, or nothing if the topic is not compacted. If Kafka rejects the query,
+  /// as it does without the DescribeConfigs permission, it returns Kafka's default. It fails if Kafka does not respond.
+  [[nodiscard]] Result<std::optional<std::int64_t>> tombstoneRetentionMs(const std::string& topic) const;
 
  private:
   static constexpr int kTimeoutMs = 2000;

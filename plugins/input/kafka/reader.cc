@@ -31,12 +31,14 @@ std::int64_t wallClockMs() {
   return std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch()).count();
 }
 
-/// Extends the partition's proposed mark over a record.
+/// Extends the partition's proposed mark over a record. Its time is at least the current time, so that it also covers
+/// transaction markers and aborted records. Kafka's search by timestamp can overlook those in a compacted partition,
+/// and find them after the next compaction.
 void proposeMark(Partition& partition, std::int64_t offset, std::int64_t timestamp_ms) {
   if (timestamp_ms < 0 || timestamp_ms == std::numeric_limits<std::int64_t>::max()) return;
   auto& mark = partition.proposed_mark;
-  mark = {offset + 1, std::max(mark.time_ms, timestamp_ms + 1)};
-  if (offset == 0) partition.metadata.mark = mark;  // no unread record can contradict it
+  mark = {offset + 1, std::max({mark.time_ms, partition.metadata.mark.time_ms, timestamp_ms + 1, wallClockMs()})};
+  if (offset == 0) partition.metadata.mark = {1, timestamp_ms + 1};  // no unread record can contradict it
 }
 
 }  // namespace
@@ -323,9 +325,9 @@ void Reader::markSafe() {
     partition.safe = partition.next;
     has_progress_ = true;
   }
-  for (const auto& topic : tables_.takeLoaded()) {
+  for (const auto& [topic, outdated] : tables_.takeLoaded()) {
     host_.log().write(Level::Info, "kafka-loaded", "this node's partitions of a live table have been read to their end",
-                      {{"topic", topic}});
+                      {{"topic", topic}, {"outdated", std::to_string(outdated)}});
     commit();  // the load may have resolved a fault, and Kafka can reject the commit at the next rebalance
   }
 }
@@ -360,7 +362,9 @@ void Reader::updateMetrics() {
   const auto now_ms = wallClockMs();
   const auto delay = std::max(stall, Duration(now_ms - batch_.oldestTimestamp(now_ms)));
   monitor_.setProgress(partitions_.size(), lag, delay.count() / 1000);
-  monitor_.setStalled(stall > 3 * config_.session_timeout && !batch_.wasUnavailable() ? slowest : nullptr);
+  // By default, this exceeds the minute for which Kafka lets a healthy producer keep a transaction open.
+  const auto max_stall = 7 * config_.session_timeout;
+  monitor_.setStalled(stall > max_stall && !batch_.wasUnavailable() ? slowest : nullptr);
   monitor_.setTables(tables_.faults(), tables_.loadingKeys());
 }
 

@@ -15,9 +15,8 @@ bool isJsonContainer(std::string_view bytes) {
   return nlohmann::json::accept(bytes);
 }
 
-const nlohmann::json& withoutEnvelope(const nlohmann::json& key) {
-  const bool is_envelope = key.size() == 2 && key.contains("schema") && key.contains("payload");
-  return is_envelope && key["payload"].is_object() ? key["payload"] : key;
+bool isEnvelope(const nlohmann::json& key) {
+  return key.size() == 2 && key.contains("schema") && key.contains("payload") && key["payload"].is_object();
 }
 
 }  // namespace
@@ -41,7 +40,7 @@ Result<std::string> keyField(std::string_view key, std::string_view path) {
   };
   const auto document = nlohmann::json::parse(*unframed, nullptr, false);
   if (!document.is_object()) return failure("the key is not a JSON object");
-  const auto* field = &withoutEnvelope(document);
+  const auto* field = isEnvelope(document) ? &document["payload"] : &document;
   for (std::size_t start = 0; start <= path.size();) {
     const auto end = std::min(path.find('.', start), path.size());
     const auto member = field->find(std::string(path.substr(start, end - start)));

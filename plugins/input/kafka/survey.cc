@@ -47,7 +47,11 @@ void Survey::checkTombstones(const Inspector& inspector) {
   for (const auto& [id, partition] : partitions_) {
     const auto behind_ms = partition.metadata.behind_ms;
     if (behind_ms == 0) continue;
-    if (!retentions.contains(id.topic)) retentions[id.topic] = inspector.tombstoneRetentionMs(id.topic);
+    if (!retentions.contains(id.topic)) {
+      const auto retention = inspector.tombstoneRetentionMs(id.topic);
+      if (!retention) return;  // the next survey tries again
+      retentions[id.topic] = *retention;
+    }
     const auto retention_ms = retentions[id.topic];
     findings_[id].behind_ms = behind_ms;
     findings_[id].may_lack_tombstones = retention_ms && behind_ms > *retention_ms;

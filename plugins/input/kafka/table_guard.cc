@@ -84,6 +84,7 @@ bool TableGuard::admit(const PartitionId& id, std::string_view key, const Record
   if (running == loads_.end() || key.empty() || partition.metadata.partition_count == 1) return true;
   Load& load = running->second;
   const auto& channel = record.event.channels.front();
+  if (values_ != nullptr && !values_->covers(channel)) return true;  // no later event replaces an ordinary event
   if (loadingKeys() >= kMaxLoadingKeys && !load.newest.contains(channel)) {
     load.is_complete = false;
     return true;
@@ -92,7 +93,11 @@ bool TableGuard::admit(const PartitionId& id, std::string_view key, const Record
   auto& newest = load.newest.try_emplace(channel, current).first->second;
   if (newest.partition != current.partition && newest.key_hash == current.key_hash) {
     suspect(partition, TableFault::MovedKeys);
-    if (partition.is_loading && current.timestamp_ms < newest.timestamp_ms) return false;
+    if (current.timestamp_ms == newest.timestamp_ms) load.is_complete = false;  // their order is unknown
+    if (partition.is_loading && current.timestamp_ms < newest.timestamp_ms) {
+      ++load.outdated;
+      return false;
+    }
   }
   newest = current;
   return true;
@@ -106,8 +111,8 @@ void TableGuard::reachedEnd(const PartitionId& id, Partition& partition) {
     auto& fault = other.metadata.fault;
     if (load.is_complete && other_id.topic == id.topic && fault == TableFault::MovedKeys) fault = TableFault::None;
   }
+  loaded_[id.topic] = load.outdated;
   loads_.erase(id.topic);
-  loaded_.push_back(id.topic);
 }
 
 void TableGuard::foundHole(Partition& partition, std::int64_t now_ms) const {

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <unordered_map>
 #include <utility>
-#include <vector>
 
 #include "input/kafka/assignment.h"
 #include "input/kafka/batch.h"
@@ -55,8 +54,8 @@ class TableGuard {
 
   /// The partitions' faults, except for those that a running load will resolve.
   [[nodiscard]] std::map<PartitionId, TableFault> faults() const;
-  /// Returns the topics whose load has ended since the last call.
-  std::vector<std::string> takeLoaded() { return std::exchange(loaded_, {}); }
+  /// Returns the topics whose load has ended since the last call, each with the number of records that it skipped.
+  std::map<std::string, std::size_t> takeLoaded() { return std::exchange(loaded_, {}); }
   /// The number of keys whose timestamps are in memory.
   [[nodiscard]] std::size_t loadingKeys() const;
 
@@ -68,7 +67,8 @@ class TableGuard {
   };
   struct Load {
     std::int32_t remaining = 0;                            ///< partitions that have not reached their end
-    bool is_complete = false;                              ///< it covers all partitions and all keys of the topic
+    bool is_complete = false;                              ///< it orders all keys in all partitions of the topic
+    std::size_t outdated = 0;                              ///< records that were skipped
     std::unordered_map<std::string, NewestRecord> newest;  ///< by channel
   };
 
@@ -78,7 +78,7 @@ class TableGuard {
   const ValueSync* const values_;
   Partitions& partitions_;
   std::map<std::string, Load> loads_;  ///< by topic
-  std::vector<std::string> loaded_;
+  std::map<std::string, std::size_t> loaded_;
 };
 
 }  // namespace sse::kafka

@@ -60,6 +60,36 @@ describe('input/kafka', { concurrency: 4 }, () => {
   );
 
   scenario(
+    'loading a table skips no record of a channel that has no current value',
+    async (stage) => {
+      const topic = await mockTopic(stage, 2);
+      // Whichever partition is read last, it has the older record of one key.
+      await topic.produce([
+        { partition: 0, key: 'log-a', value: 'old', timestamp: 1000 },
+        { partition: 1, key: 'log-b', value: 'old', timestamp: 1000 },
+        { partition: 0, key: 'log-b', value: 'new', timestamp: 2000 },
+        { partition: 1, key: 'log-a', value: 'new', timestamp: 2000 },
+      ]);
+      const node = await stage.node(topic.config({ channels: [{ match: 's/log-*' }, ...latest.channels] }));
+      await topic.commits(2);
+      assert.equal(await recordCount(node, 'published'), 4);
+    },
+    slow,
+  );
+
+  scenario(
+    'a table is suspect if a key has records with the same timestamp in two partitions',
+    async (stage) => {
+      const topic = await mockTopic(stage, 2);
+      await topic.produce([0, 1].map((partition) => ({ partition, key: 'a', value: `${partition}`, timestamp: 1000 })));
+      const node = await stage.node(topic.config(latest));
+      await topic.commits(1);
+      await warns(node, /kafka-table/, /several partitions/);
+    },
+    slow,
+  );
+
+  scenario(
     'a properties file can name the brokers, but cannot replace the group',
     async (stage) => {
       const topic = await mockTopic(stage);

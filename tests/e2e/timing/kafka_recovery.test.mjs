@@ -15,6 +15,7 @@ import { pause, until } from '../../harness/wait.mjs';
 
 const slow = { seconds: 300 };
 const compact = { 'cleanup.policy': 'compact' };
+const eager = { ...compact, 'max.compaction.lag.ms': '200', 'min.cleanable.dirty.ratio': '0' };
 const shared = new Stage();
 let broker, kafka;
 
@@ -137,7 +138,8 @@ scenario(
     await topic.assignedTo([node]);
     await topic.produce([{ partition: 7, key: 'a', value: 'open' }], 'open');
     await topic.produce([{ partition: 7, key: 'a', value: 'later' }]);
-    await until('the delay grows', async () => (await node.metric('sse_kafka_lag_seconds')) >= 10, 30_000);
+    await until('the delay grows', async () => (await node.metric('sse_kafka_lag_seconds')) >= 15, 40_000);
+    assert.doesNotMatch(node.log, /kafka-stalled/, 'a transaction may take this long');
     await warns(node, /kafka-stalled/, /\/7 /);
     await topic.produce([], 'abort');
     await stopsWarning(node, /kafka-stalled/);
@@ -165,6 +167,27 @@ scenario(
     }
     await have(nodes, tableOf(keys, 'last'));
     for (const node of nodes) assert.doesNotMatch(node.log, /kafka-(table|rewound|expired|stalled)/);
+  },
+  slow,
+);
+
+scenario(
+  'a transaction marker that compaction reveals to a search by timestamp is not mistaken for a recreated topic',
+  async (stage) => {
+    const topic = await kafka.topic(1, eager);
+    const timestamp = Date.now() - 120_000;
+    // Compaction leaves an empty batch of the first record. It ends each search before the marker's segment.
+    await write(topic, [1], 'old', timestamp + 60_000);
+    await topic.produce([{ key: '1', value: 'new', timestamp }], 'commit');
+    await pause(3000); // a compaction
+    await write(topic, [2], 'new', timestamp);
+    const node = await stage.node(topic.config(latest));
+    await topic.commits(4);
+    await pause(3000); // a survey
+    await topic.produce([{ key: '3', value: 'starts a segment' }], 'abort');
+    await pause(5000); // a compaction that merges the older segments, and a survey
+    await have(node, tableOf([1, 2], 'new'));
+    assert.doesNotMatch(node.log, /kafka-(table|rewound)/);
   },
   slow,
 );
@@ -239,7 +262,6 @@ scenario(
 scenario(
   'an absence causes a warning only if it was longer than the retention of tombstones',
   async (stage) => {
-    const eager = { ...compact, 'max.compaction.lag.ms': '200', 'min.cleanable.dirty.ratio': '0' };
     const topics = [await kafka.topic(1, { ...eager, 'delete.retention.ms': '100' }), await kafka.topic(1, eager)];
     const nodes = [];
     for (const topic of topics) {

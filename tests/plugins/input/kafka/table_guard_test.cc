@@ -45,6 +45,7 @@ TEST_CASE_FIXTURE(GuardFixture, "a load skips only older records of the same key
   CHECK(admit(1, "a", 5, "another key"));
   CHECK(guard.faults().empty());
   CHECK(guard.loadingKeys() == 0);
+  CHECK(guard.takeLoaded().at("t") == 1);
 }
 
 TEST_CASE_FIXTURE(GuardFixture, "moved keys remain a fault if another node loads some of the partitions") {
