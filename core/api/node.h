@@ -110,6 +110,8 @@ struct ApiMetrics : publish::Counters {
   Counter& limited_user_rate = limited("limits.user_rate");
   Counter& limited_user_burst = limited("limits.user_burst");
   Counter& limited_malformed = limited("malformed lines");
+  Counter& limited_forbidden = limited("forbidden channels");
+  Counter& limited_renewals = limited("renewal size");
   Counter& limited_channel_rate = limited("channels.publish_rate");
   Counter& limited_clients = limited("limits.clients_per_channel");
   Counter& limited_identity = limited("limits.streams_per_identity");

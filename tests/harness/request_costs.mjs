@@ -23,6 +23,7 @@ const goodLine = '{"channel":"a","data":1}\n';
 export const validBatch = [ndjson, filled('', goodLine)];
 export const badBodies = {
   'short lines': [ndjson, filled(goodLine, '1\n')],
+  'as many bad lines as are tolerated': [ndjson, filled(goodLine, `{"${'x'.repeat(13)}":1}\n`)],
   'lines without data': [ndjson, filled(goodLine, `{"${'x'.repeat(60)}":1}\n`)],
   'one forbidden channel': [ndjson, filled(goodLine, '{"channel":"b","data":1}\n')],
   'many forbidden channels': [ndjson, filled(goodLine, (n) => `{"channel":"${n}","data":1}\n`)],

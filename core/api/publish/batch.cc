@@ -14,6 +14,8 @@ namespace {
 using Verdict = Decision::Verdict;
 
 constexpr std::size_t kMostChannels = 100;  ///< of one event
+/// Up to this many malformed lines never cause the whole batch to be rejected.
+constexpr std::size_t kToleratedMalformed = 100;
 
 std::vector<std::string_view> channelsOf(const PublishEvent& event) {
   std::vector<std::string_view> names{event.channel};
@@ -71,6 +73,7 @@ Result<void> Batch::begin(const Request& request) {
   if (media == http::MediaType::Json) {
     lines_.push_back(readLine(text_));
     parsed_ = text_.size();
+    collectChannels();
     return {};
   }
   const bool unsaid = media == http::MediaType::None || media == http::MediaType::Form;
@@ -80,11 +83,13 @@ Result<void> Batch::begin(const Request& request) {
                  "single event, POST to /publish/{channel}"};
   }
   while (unparsed() > 0 && lines_.size() == malformed_) parseLine();
+  collectChannels();
   return {};
 }
 
 void Batch::finish() {
   while (unparsed() > 0) parseLine();
+  collectChannels();
 }
 
 void Batch::parseLine() {
@@ -100,17 +105,19 @@ void Batch::parseLine() {
   if (!lines_.emplace_back(readLine(text_.substr(start, parsed_ - start)))) ++malformed_;
 }
 
-/// A malformed line costs about as much as a valid one, but can be much shorter. This limit keeps their number below
-/// that of the valid lines that fit into the same body.
-std::size_t Batch::maxMalformed() const {
-  constexpr std::size_t kAlwaysAllowed = 100;
-  constexpr std::size_t kBytesPerLine = 64;
-  return std::max(kAlwaysAllowed, text_.size() / kBytesPerLine);
+/// A malformed line costs about as much as a valid one, but can be much shorter. A batch is therefore rejected if it
+/// has more lines than a valid batch of its size can have. The lines before the first valid one have a lower limit,
+/// because they are parsed before the client is authenticated.
+bool Batch::isMalformed() const {
+  constexpr std::size_t kMinLineBytes = 20;  // the shortest valid line has 25
+  constexpr std::size_t kMaxLeading = 10'000;
+  if (malformed_ <= kToleratedMalformed) return false;
+  return lines_.size() > text_.size() / kMinLineBytes || (malformed_ == lines_.size() && malformed_ >= kMaxLeading);
 }
 
 std::string Batch::whyMalformed() const {
   const auto first = std::ranges::find_if(lines_, [](const auto& line) { return !line; });
-  return "batch: more than " + std::to_string(maxMalformed()) +
+  return "batch: more than " + std::to_string(kToleratedMalformed) +
          " lines are malformed, so nothing was published; the first is line " +
          std::to_string(first - lines_.begin() + 1) + ": " + first->error().text;
 }
@@ -130,16 +137,15 @@ void Batch::keepText() {
   text_ = own_;
 }
 
-std::vector<std::string_view> Batch::channels() const {
-  std::vector<std::string_view> channels;
+void Batch::collectChannels() {
+  channels_.clear();
   std::unordered_set<std::string_view> seen;
   for (const auto& line : lines_) {
     if (!line) continue;
     for (const auto name : channelsOf(line->event)) {
-      if (seen.insert(name).second) channels.push_back(name);
+      if (seen.insert(name).second) channels_.push_back(name);
     }
   }
-  return channels;
 }
 
 const Decision& Batch::divide(const Verdicts& verdicts) {

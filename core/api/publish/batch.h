@@ -34,13 +34,14 @@ class Batch {
   /// Returns the number of bytes that `finish` would parse. [any]
   [[nodiscard]] std::size_t unparsed() const { return isMalformed() ? 0 : text_.size() - parsed_; }
   /// Returns true if so many lines are malformed that the whole batch must be rejected. [any]
-  [[nodiscard]] bool isMalformed() const { return malformed_ > maxMalformed(); }
+  [[nodiscard]] bool isMalformed() const;
   /// Returns the error message for such a batch. [any]
   [[nodiscard]] std::string whyMalformed() const;
   /// Copies the text, for a batch that outlives its request. [any]
   void keepText();
-  /// The channels that the lines name, each once, in the order of the lines. [any]
-  [[nodiscard]] std::vector<std::string_view> channels() const;
+  /// The channels that the parsed lines name, each once, in order. The names are valid until `finish` or `divide`.
+  /// [any]
+  [[nodiscard]] std::vector<std::string_view> channels() const { return channels_; }
   /// Replaces each line that has a forbidden channel with an error, and returns a decision that allows the other lines.
   /// If no channel is allowed, returns the decision that rejects the batch. A line also fails if one of its
   /// channels is missing from `verdicts`. [any]
@@ -48,11 +49,12 @@ class Batch {
   [[nodiscard]] const std::vector<Result<Line>>& lines() const { return lines_; }
 
  private:
-  [[nodiscard]] std::size_t maxMalformed() const;
   void parseLine();
+  void collectChannels();
 
   std::vector<Result<Line>> lines_;
-  std::string_view text_;  ///< points into the request body or `own_`
+  std::vector<std::string_view> channels_;  ///< point into `lines_`
+  std::string_view text_;                   ///< points into the request body or `own_`
   std::string own_;
   std::size_t parsed_ = 0;     ///< bytes of `text_`
   std::size_t malformed_ = 0;  ///< lines

@@ -350,7 +350,8 @@ void PublishHandler::decided(const Request& request, const std::shared_ptr<Batch
   if (decision.verdict == Verdict::Allow) return appendBatch(request, *batch, decision);
   const auto channels = batch->channels();
   if (decision.verdict != Verdict::Deny || channels.size() < 2) return parts_.authorizer.refuse(request, decision);
-  const auto next = [this, batch](const Request& asked, const Verdicts& verdicts) {
+  const auto next = [this, batch, total = channels.size()](const Request& asked, const Verdicts& verdicts) {
+    if (verdicts.size() < total) parts_.counters.limited_forbidden.add();
     const auto& of_all = batch->divide(verdicts);
     if (of_all.verdict != Verdict::Allow) return parts_.authorizer.refuse(asked, of_all);
     appendBatch(asked, *batch, of_all);

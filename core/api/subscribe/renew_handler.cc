@@ -46,6 +46,7 @@ void endStreamsOf(std::uint64_t credential, const LoopHandle& owner) {
 void RenewHandler::renew(const Request& request) {
   if (parts_.errors.forbidForeign(request)) return;
   const auto place = placeIn(request);
+  if (!place && place.error().code == Code::TooLarge) parts_.oversized.add();
   if (!place) return request.connection.problem(problemCodeOf(place.error(), http::kInvalidBody), place.error().text);
   if (place->tag != parts_.info.tag || place->loop >= parts_.loops.size()) return refuseGone(request);
   const auto ticket = parts_.waiting.keep(request);

@@ -25,6 +25,7 @@ class RenewHandler {
     const NodeInfo& info;
     const std::vector<LoopHandle>& loops;  ///< populated before the first request
     net::EventLoop& loop;
+    Counter& oversized;
   };
   explicit RenewHandler(const Parts& parts) : parts_(parts) {}
 

@@ -9,6 +9,7 @@
 #include "api/error_responder.h"
 #include "api/http_status.h"
 #include "api/ignored_parameters.h"
+#include "api/subscribe/join_rate.h"
 #include "api/subscribe/last_event_id.h"
 #include "api/subscribe/present_clients.h"
 #include "api/subscribe/stream_opening.h"
@@ -221,10 +222,21 @@ void SubscribeHandler::open(const Request& request, Wanted&& wanted, const Decis
     parts_.streamer.abandon(joined);
     return request.connection.respond(204, "", "", server::kStreamLines);
   }
-  if (!parts_.admission.enter(request, joined, decision, wanted.start.resumes())) {
+  if (!mayJoin(request, wanted, decision) ||
+      !parts_.admission.enter(request, joined, decision, wanted.start.resumes())) {
     return parts_.streamer.abandon(joined);
   }
   begin(request, std::move(wanted), decision, joined, std::get<stream::Start>(std::move(found)));
+}
+
+bool SubscribeHandler::mayJoin(const Request& request, const Wanted& wanted, const Decision& decision) const {
+  if (!parts_.user_rate.enabled()) return true;
+  std::size_t joins = wanted.protocol ? wanted.protocol->present.size() : 0;
+  if (wanted.options.tap == nullptr) joins += presentIn(parts_.presence, wanted.channels).size();
+  const JoinRate rate{parts_.user_rate, parts_.counters.limited_user_rate, parts_.trusted_proxies, parts_.loop};
+  if (rate.admits(request, decision, joins)) return true;
+  parts_.admission.refuse(request, "presence: too many joins per second (limits.user_rate); retry later", 429);
+  return false;
 }
 
 void SubscribeHandler::awaitViews(const Request& request, const Wanted& wanted, const Decision& decision) {

@@ -38,6 +38,7 @@ class SubscribeHandler {
     ApiMetrics& counters;
     net::EventLoop& loop;
     const net::Networks& trusted_proxies;
+    access::UserRate& user_rate;
   };
   explicit SubscribeHandler(const Parts& parts) : parts_(parts) {}
 
@@ -88,6 +89,8 @@ class SubscribeHandler {
   /// Opens a stream of current values. For such a stream, `check` calls this function instead of `open`.
   void checkValues(const Request& request, Wanted&& wanted, const Decision& decision);
 
+  /// Returns true if `limits.user_rate` allows the stream's joins. Otherwise, rejects the request temporarily.
+  [[nodiscard]] bool mayJoin(const Request& request, const Wanted& wanted, const Decision& decision) const;
   /// Returns the requester for a request that waits for the event log. If the client disconnects, the request is ended
   /// and the requester's interest expires.
   [[nodiscard]] channel::Requester watchClient(const Request& request, const Decision& decision,

@@ -22,6 +22,7 @@
 #include "sse/form.h"
 #include "sse/header.h"
 #include "sse/host.h"
+#include "sse/metrics.h"
 #include "sse/protocol.h"
 #include "sse/result.h"
 
@@ -480,7 +481,11 @@ class Mercure final : public Protocol {
     return {};
   }
 
-  Result<void> start() override { return {}; }
+  Result<void> start() override {
+    oversized_forms_ = &host_->metrics().counter("sse_mercure_oversized_forms_total",
+                                                 "requests rejected because they had more than 1000 fields");
+    return {};
+  }
   void stop() override {}
 
   [[nodiscard]] Claim claim() const override {
@@ -516,7 +521,7 @@ class Mercure final : public Protocol {
                           "Origin: this header or Referer is required when the token is sent in a cookie");
     }
     Fields fields;
-    if (!fields.add(request.body)) return problem(413, Fields::kTooMany);
+    if (!fields.add(request.body)) return rejectOversizedForm(413);
     Publication update;
     for (const auto& [name, value] : fields.list()) {
       if (name != "topic" || std::ranges::find(update.channels, value) != update.channels.end()) continue;
@@ -548,7 +553,7 @@ class Mercure final : public Protocol {
     auto verified = grantsOf(request);
     if (auto* reply = std::get_if<Reply>(&verified)) return std::move(*reply);
     Fields fields;
-    if (!fields.add(request.query) || !fields.add(request.body)) return problem(400, Fields::kTooMany);
+    if (!fields.add(request.query) || !fields.add(request.body)) return rejectOversizedForm(400);
     auto topics = topicsOf(*host_, request.base, fields);
     if (!topics) return problem(400, topics.error().text);
     Subscription stream{*std::move(topics)};
@@ -643,7 +648,13 @@ class Mercure final : public Protocol {
     return audience_.empty() ? std::vector{std::string(request.base) + std::string(kHub)} : audience_;
   }
 
-  Host* host_ = nullptr;  ///< set by `configure`
+  [[nodiscard]] Reply rejectOversizedForm(int status) const {
+    oversized_forms_->add();
+    return problem(status, Fields::kTooMany);
+  }
+
+  Host* host_ = nullptr;                ///< set by `configure`
+  Counter* oversized_forms_ = nullptr;  ///< set by `start`
   bool anonymous_ = false;
   bool subscriptions_ = false;  ///< enables the subscription API and subscription updates
   std::string cookie_;

@@ -1,10 +1,11 @@
 // limits.user_rate bounds what an end user can store, however the user publishes. The buckets refill while a test runs,
 // so the bounds include the elapsed time.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { assertProblem, call, json, ndjson, text } from '../../harness/http.mjs';
+import { assertProblem, call, json, ndjson, requestTo, text } from '../../harness/http.mjs';
 import { folder } from '../../harness/jwks.mjs';
 import { reload } from '../../harness/reload.mjs';
 import { protocols, routes } from '../../harness/route_table.mjs';
@@ -168,6 +169,33 @@ scenario('what a filter adds counts too, and an event that waits for it is filte
   assert.equal((await write('PUT', '/publish/run', line(data).repeat(6), ndjson)).status, 200);
   for (let n = 0; n < 6; n++) assert.deepEqual(JSON.parse((await reader.next()).data), { ...data, user: `${name}2` });
   assert.equal(await rewritten(), before + 6);
+});
+
+/** Opens a stream as `name` and closes it again. Returns the response, with its body if it is a rejection. */
+async function visit(node, name, path) {
+  const headers = await user(name, { subscribe: ['*'] });
+  const [response] = await once(requestTo(node, { path, headers, agent: false }).end(), 'response');
+  const chunks = response.statusCode === 200 ? [] : await response.toArray();
+  response.destroy();
+  const body = chunks.join('');
+  return { status: response.statusCode, headers: response.headers, body, json: () => JSON.parse(body) };
+}
+
+scenario('a user cannot flood the history with joins by reconnecting', async (stage) => {
+  const node = await limitedNode(stage, { presence: { channels: ['room/*'] }, mercure: { subscriptions: true } });
+  const rooms = (count) => `/subscribe?${Array.from({ length: count }, (_, n) => `channel=room/${n}`).join('&')}`;
+  const send = await clientOf(node, 'ann');
+  await exhaust(() => send('POST', '/publish/room/0', 'x'));
+  await exhaust(() => visit(node, 'ann', rooms(1)));
+  await exhaust(() => visit(node, 'bob', rooms(2)), 2);
+  await exhaust(() => visit(node, 'cat', rooms(20)), limits.user_burst);
+  await exhaust(() => visit(node, 'dan', '/.well-known/mercure?topic=c'));
+  for (let n = 0; n < 8; n++) {
+    assert.equal((await visit(node, 'ann', '/subscribe/without-presence')).status, 200);
+    assert.equal((await visit(node, 'ann', '/events?channel=room/0')).status, 200);
+    assert.equal((await visit(node, 'sse-cluster:backend', rooms(1))).status, 200);
+  }
+  assert.equal(await reached(node, 'limits.user_rate'), 5);
 });
 
 scenario('the limit is off by default, and a reload changes it and its exemptions', async (stage) => {

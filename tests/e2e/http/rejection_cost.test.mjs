@@ -1,6 +1,6 @@
 // A rejected body takes little memory and gets a bounded response. The file of this name in `timing` checks CPU time.
 import assert from 'node:assert/strict';
-import { assertProblem, call, ndjson } from '../../harness/http.mjs';
+import { assertProblem, call, json, ndjson } from '../../harness/http.mjs';
 import {
   badRequests,
   batchOf,
@@ -12,7 +12,7 @@ import {
   validBatch,
 } from '../../harness/request_costs.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { ann, reached, tenantNode } from '../../harness/tenants.mjs';
+import { ann, operator, reached, tenantNode } from '../../harness/tenants.mjs';
 import { bearer } from '../../harness/tokens.mjs';
 import { WebhookServer } from '../../harness/webhook.mjs';
 
@@ -87,4 +87,29 @@ scenario('after a thousand forbidden channels, lines for further channels fail w
     [0, 1000, 1100, 1101].map((n) => results[n].status ?? 200),
     [200, 403, 503, 200],
   );
+  assert.equal(await reached(node, 'forbidden channels'), 1);
+});
+
+scenario('the valid lines of an ordinary batch are published even if most of its lines are bad', async (stage) => {
+  const node = await tenantNode(stage);
+  const withoutData = `${JSON.stringify({ channel: 'ann/c', data: undefined })}\n`;
+  for (const count of [50, 3000]) {
+    const response = await batch(node, ann, (withoutData.repeat(3) + line('ann/c')).repeat(count));
+    assert.equal(response.status, 207);
+    assert.equal(response.json().results.filter(({ id }) => id).length, count);
+  }
+  assert.equal((await batch(node, ann, withoutData.repeat(9999) + line('ann/c'))).status, 207);
+  assertProblem(await batch(node, ann, withoutData.repeat(10_000) + line('ann/c')), 400, 'invalid-body');
+});
+
+scenario('oversized renewals and Mercure forms are counted', async (stage) => {
+  const node = await tenantNode(stage, { protocol: ['mercure'] });
+  assertProblem(await call(node, 'POST', '/auth/renew', { body: ' '.repeat(4097), headers: json }), 413);
+  assert.equal(await reached(node, 'renewal size'), 1);
+
+  const headers = { 'content-type': 'application/x-www-form-urlencoded', ...ann };
+  const body = `topic=c${'&a=1'.repeat(1000)}`;
+  assert.equal((await call(node, 'POST', '/.well-known/mercure', { body, headers })).status, 413);
+  const metrics = await call(node, 'GET', '/metrics', { headers: operator });
+  assert.match(metrics.body, /^sse_mercure_oversized_forms_total 1$/m);
 });

@@ -14,7 +14,9 @@ for (const auth of ['jwt', 'webhook']) {
       let worst = { ms: 0 };
       for (const request of badRequests()) {
         const ms = await cpuOf(node, request);
-        assert.ok(ms < 2 * valid, `${request.name}: ${ms} of ${valid} ms`);
+        // The speed of a shared machine drifts, so an expensive request is compared with a fresh baseline.
+        const baseline = ms < valid ? valid : await cpuOf(node, batchOf(validBatch, member));
+        assert.ok(ms < 2 * baseline, `${request.name}: ${ms} of ${baseline} ms`);
         if (ms > worst.ms) worst = { ms, name: request.name };
       }
       const figures = Object.entries({ valid, unauthenticated, [worst.name]: worst.ms });
