@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "channel/entry.h"
 #include "channel/patterns/selection.h"
+#include "replica/last_messages.h"
 #include "sse/channel_pattern.h"
 
 namespace sse::replica {
@@ -93,6 +94,14 @@ void LogPages::beforeLast(std::vector<std::string> channels, std::size_t count, 
                           std::function<void(std::optional<std::uint64_t> position)> done,
                           channel::Requester requester) {
   const auto base = names_.base();
+  if (isSearch(channels)) {
+    auto read_page = [this, requester](std::uint64_t after, std::uint64_t until, Done on_page) {
+      add({.wanted = {{std::string(kEveryChannel)}, after, until, requester},
+           .done = {std::move(on_page)},
+           .unfiltered = true});
+    };
+    return std::make_shared<LastMessages>(base, std::move(read_page), std::move(done))->find(count, head);
+  }
   auto first = [done = std::move(done)](const Page& page) {
     done(page.failed ? std::nullopt : std::optional(page.upto));
   };
