@@ -34,14 +34,19 @@ void Lookups::begin(const std::string& user, const Done& done) {
   auto& question = open_[ticket];
   question.done = done;
   question.deadline = parts_.control.after(kTimeout, [this, ticket] { end(ticket); });
-  question.roll_call = parts_.control.after(kRollCall, [this, ticket] {
-    open_.at(ticket).called = true;
-    endIfWhole(ticket);
-  });
+  question.sent_at = parts_.control.now();
+  endRollCallAfter(sharesLog() ? kEchoTimeout : kRollCall, ticket);
   if (!parts_.node.transport.log) expectPeers(question);
   const nlohmann::json asked{{"asker", epoch_}, {"ticket", ticket}, {"user", user}};
   parts_.bus.publish(LookupSent{jsonText(asked)});
   search(asked);
+}
+
+void Lookups::endRollCallAfter(Duration delay, std::uint64_t ticket) {
+  open_.at(ticket).roll_call = parts_.control.after(delay, [this, ticket] {
+    open_.at(ticket).called = true;
+    endIfWhole(ticket);
+  });
 }
 
 void Lookups::expectPeers(Question& question) const {
@@ -62,7 +67,11 @@ void Lookups::arrived(const std::string& message) {
     const auto question = open_.find(json.at("ticket").get<std::uint64_t>());
     if (!own && json.contains("user")) return search(json);
     if (!own || question == open_.end()) return;
-    question->second.echoed = true;
+    if (!std::exchange(question->second.echoed, true) && sharesLog()) {
+      // The responses pass through the same storage, and may first have to wait for a read that is in progress.
+      const auto round_trip = std::chrono::ceil<Duration>(parts_.control.now() - question->second.sent_at);
+      endRollCallAfter(kRollCall + 2 * round_trip, question->first);
+    }
     if (json.contains("row")) take(json);
   } catch (const nlohmann::json::exception&) {
     return;  // the sender of a malformed message is treated as not having responded

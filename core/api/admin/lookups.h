@@ -28,6 +28,8 @@ class Lookups {
  public:
   static constexpr Duration kRollCall{500};  ///< time for nodes to report that they are searching
   static constexpr Duration kTimeout{5000};  ///< timeout for the search results
+  /// With an event log, the roll call starts when storage has delivered the request, which may take this long.
+  static constexpr Duration kEchoTimeout{3000};
   /// With an event log, a node that has responded is expected to respond to further lookups for this long.
   static constexpr Duration kRemembered{600'000};
   static constexpr std::size_t kMaxSearches = 4;  ///< maximum number of concurrent searches on this node
@@ -50,13 +52,15 @@ class Lookups {
   struct Question {
     std::map<std::string, nlohmann::json> rows;  ///< each node's latest response, by epoch
     bool echoed = false;                         ///< the transport has delivered this request, or a response to it
-    bool called = false;                         ///< kRollCall has elapsed
+    bool called = false;                         ///< the roll call has ended
+    Clock::time_point sent_at;
     Done done;
     Registration roll_call;
     Registration deadline;
   };
 
   void begin(const std::string& user, const Done& done);
+  void endRollCallAfter(Duration delay, std::uint64_t ticket);
   void expectPeers(Question& question) const;
   void arrived(const std::string& message);
   void search(const nlohmann::json& question);

@@ -30,7 +30,8 @@ const kCloseReasons = {
   'unexpected-input': 'the client sent data on the stream',
 };
 
-const kSlowMs = 1000;
+/** The threshold of the alert SseClusterStorageSlow. */
+const kSlowMs = 500;
 
 /**
  * @typedef {object} Delays The object of that name in `/status`.

@@ -47,8 +47,8 @@ const kNoAnswer = {
   busy: 'is busy with other lookups. Try again',
 };
 const kNoReach =
-  'The other nodes could not be queried. The storage server is unreachable, or the login lacks a permission ' +
-  '(with NATS, on the subject STREAM-lookup).';
+  'The other nodes could not be queried. The storage server is unreachable or very slow, or the login lacks a ' +
+  'permission (with NATS, on the subject STREAM-lookup).';
 
 /**
  * Sends a request and displays its response in `output` with `shown`, unless a newer request has been sent since.
