@@ -37,6 +37,7 @@ void NodeApi::fill() {
   shared_.peers.counts = &parts_.peer_counts;
   shared_.presence = &parts_.presence;
   shared_.counters = &counters_;
+  shared_.refusals.denials().registerMetrics(parts_.metrics);
   shared_.log = log_.get();
   shared_.cors = {values.boolean("http.cors.enabled"), values.list("http.cors.origins")};
   shared_.auth_cookie = values.string("auth.cookie");

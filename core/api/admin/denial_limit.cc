@@ -4,6 +4,11 @@
 
 namespace sse::api {
 
+void DenialLimit::registerMetrics(Metrics& metrics) {
+  omitted_total_ = &metrics.counter("sse_api_audit_omitted_total",
+                                    "denied administrative requests that exceeded the audit log's rate limit");
+}
+
 bool DenialLimit::admit(const std::string& identity, const std::string& address) {
   const std::lock_guard lock(mutex_);
   auto& counts = identity.empty() ? addresses_ : identities_;
@@ -15,6 +20,7 @@ bool DenialLimit::admit(const std::string& identity, const std::string& address)
     }
   }
   ++omitted_;
+  if (omitted_total_ != nullptr) omitted_total_->add();
   return false;
 }
 

@@ -8,6 +8,7 @@
 
 #include "sse/log.h"
 #include "sse/loop.h"
+#include "sse/metrics.h"
 
 namespace sse::api {
 
@@ -19,6 +20,8 @@ class DenialLimit {
   static constexpr std::size_t kMaxPerCaller = 60;  ///< per period, for an identity or an anonymous caller's address
   static constexpr std::size_t kMaxTotal = 600;     ///< per period, for all identities, and again for all addresses
 
+  /// Creates the counter of omitted lines. Call it before the loops start. [control]
+  void registerMetrics(Metrics& metrics);
   /// Returns true if this denial may be logged. Otherwise it is counted as omitted. [any]
   bool admit(const std::string& identity, const std::string& address);
   /// If the period has elapsed or `force` is true, logs how many lines were omitted and starts a new period. [any]
@@ -30,6 +33,7 @@ class DenialLimit {
     std::size_t total = 0;
   };
 
+  Counter* omitted_total_ = nullptr;
   std::mutex mutex_;
   Counts identities_;
   Counts addresses_;

@@ -150,11 +150,14 @@ scenario("a caller's repeated denials are limited and counted, and do not hide t
     await Promise.all(Array.from({ length: 50 }, () => http2.request(session, 'DELETE', '/channel/a')));
   }
   await call(node, 'GET', '/export', { headers: bearer(signed({ sub: 'anna' })) });
+  node.credentials = bearer(signed({ sub: 'operator', sse: { admin: ['*'] } }));
+  const counted = await node.metric('sse_api_audit_omitted_total');
   await node.stop();
   const summaries = await auditLines(node, 1, /audit-denials-omitted/);
   const omitted = summaries.reduce((sum, line) => sum + Number(JSON.parse(line).fields.count), 0);
   const logged = await outcomes(node, 601 - omitted);
   assert.ok(omitted >= 400, `${omitted} omitted`);
+  assert.equal(counted, omitted);
   assert.deepEqual(logged, [
     ...Array(600 - omitted).fill(' delete-channel a: denied 401'),
     'anna export all: denied 403',
