@@ -21,10 +21,13 @@ Result<void> Assignment::query(const Consumer& consumer) {
     if (commit.offset >= 0 && tables.contains(id.topic)) tables[id.topic].is_new = false;
   }
   Positions times;
-  for (const auto& id : partitions) {
-    if (tables.contains(id.topic) && tables[id.topic].is_new) times[id] = RD_KAFKA_OFFSET_BEGINNING;
+  for (const auto& id : partitions) times[id] = starts_at_earliest ? RD_KAFKA_OFFSET_BEGINNING : RD_KAFKA_OFFSET_END;
+  // Only the consumer's own query respects its isolation level, which determines the end.
+  initial_offsets = starts_at_earliest ? consumer.inspector().offsetsAt(times) : consumer.queryOffsets(times);
+  starts.clear();
+  for (const auto& [id, offset] : initial_offsets) {
+    if (tables.contains(id.topic) && tables[id.topic].is_new) starts[id] = offset;
   }
-  starts = consumer.inspector().offsetsAt(times);
   return {};
 }
 

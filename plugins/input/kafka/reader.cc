@@ -120,6 +120,7 @@ void Reader::handle(rd_kafka_event_t* event) {
     handleCommit(error);
   } else if (type == RD_KAFKA_EVENT_REBALANCE && error == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
     const auto assignment = std::make_shared<Assignment>();
+    assignment->starts_at_earliest = config_.starts_at_earliest;
     for (const auto& each : entriesOf(*rd_kafka_event_topic_partition_list(event))) {
       assignment->partitions.push_back({each.topic, each.partition});
       if (tables_.isTable(each.topic)) assignment->tables.try_emplace(each.topic);
@@ -199,7 +200,14 @@ void Reader::assign(const Assignment& assignment) {
   }
   tables_.assigned(assignment, wallClockMs());
   survey_due_at_ = now();
-  consumer_->assign(partitions_);
+  // Avoid logical offsets. If a rebalance interrupts librdkafka's lookup of one, it repeats the lookup later and moves
+  // there, even if the partition has since been assigned at its committed offset.
+  auto resolved = partitions_;
+  for (auto& [id, partition] : resolved) {
+    if (partition.next < 0 && assignment.initial_offsets.contains(id))
+      partition.next = assignment.initial_offsets.at(id);
+  }
+  consumer_->assign(resolved);
   monitor_.recovered();
   host_.log().write(Level::Info, "kafka-assigned", "joined the consumer group",
                     {{"partitions", std::to_string(partitions_.size())}});
