@@ -35,8 +35,8 @@ bool isErrorLine(std::string_view line) {
 struct SyntaxCheck : nlohmann::detail::json_sax_acceptor<nlohmann::json> {
   std::size_t error_at = 0;
 
-  // NOLINTNEXTLINE(readability-identifier-naming): the name belongs to the library's SAX interface
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): sax_parse is a template, so it calls this method
+  // The name belongs to the library's SAX interface. sax_parse is a template, so the method need not be virtual.
+  // NOLINTNEXTLINE(readability-identifier-naming,bugprone-derived-method-shadowing-base-method)
   bool parse_error(std::size_t position, const std::string& /*token*/, const nlohmann::json::exception& /*error*/) {
     error_at = position;
     return false;
