@@ -73,7 +73,7 @@ TEST_CASE("the start page leads to the console where that is served, else it say
   CHECK(kStartPage.text.find(kOption) != std::string_view::npos);
 }
 
-TEST_CASE("the module for pages exports three functions and imports nothing") {
+TEST_CASE("the browser client exports three functions and imports nothing") {
   const auto text = kEventsModule.text;
   CHECK(kEventsModule.type == "text/javascript; charset=utf-8");
   const auto exports = text.find("\nexport ");

@@ -48,7 +48,7 @@ onEachTransport(
   { size: 2 },
 );
 
-scenario('streams that the node closes are told apart by their reasons', async (stage) => {
+scenario('each stream that the node closes reports its own close reason', async (stage) => {
   const node = await stage.node();
   const actions = {
     disconnected: (path) => call(node, 'DELETE', path),
