@@ -1,4 +1,4 @@
 find_package(PostgreSQL QUIET)
 sse_plugin_needs(PostgreSQL_FOUND libpq)
-sse_plugin(input postgres COMPONENT postgres LIBRARIES PostgreSQL::PostgreSQL sse_plugin_shared_credentials_code)
+sse_plugin(input postgres COMPONENT postgres LIBRARIES sse_plugin_shared_postgres_code)
 install(FILES postgres.sql DESTINATION ${CMAKE_INSTALL_DATADIR}/sse-cluster COMPONENT postgres)

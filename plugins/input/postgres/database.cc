@@ -6,9 +6,7 @@ namespace sse::postgres {
 namespace {
 
 constexpr const char* kAway = "postgres-away";
-constexpr const char* kPooled = "notifications are not arriving, which is typical of PgBouncer in transaction mode";
 constexpr Duration kReconnect{1'000};
-constexpr Duration kNotificationWay{500};
 constexpr Duration kLastWords{500};
 
 std::string processNameOf(const Host& host) { return host.node().name + " " + std::string(text(host.node().tag)); }
@@ -21,8 +19,8 @@ Database::Database(Host& host, std::function<Url()> read_url)
       statements_(processNameOf(host), ""),
       connected_(host.metrics().gauge("sse_postgres_connected", "1 while the node is connected to the database")),
       connection_(host, {[this](const std::string& why) { failed(url_.mask(why)); },
-                         [this] { probing_ ? begin(true) : reader_.wake(); }}),
-      probe_(host, {[this](const std::string&) { poll(kPooled); }}),
+                         [this] { probe_.active() ? probe_.notified() : reader_.wake(); }}),
+      probe_(host, [this](bool arrived) { arrived ? begin(true) : poll(ListenProbe::kNotArriving); }),
       reader_(host, connection_, statements_),
       state_(host.bus().subscribe<NodeStateChanged>([this](const NodeStateChanged& message) {
         if (message.state == NodeStateChanged::State::Ready) connect();
@@ -46,7 +44,7 @@ void Database::followUrl() {
 
 void Database::disconnect() {
   timer_.cancel();
-  endProbe();
+  probe_.cancel();
   reader_.interrupt();
   connected_.set(0);
 }
@@ -60,23 +58,7 @@ void Database::connect() {
 
 void Database::greeted(const Rows& rows) {
   if (rows.isTrue(0, "prepares")) return poll("prepared transactions are enabled, and they cannot use NOTIFY");
-  rows.text(0, "process") == connection_.process() ? begin(true) : probe();
-}
-
-/// Tests whether notifications pass through a connection pooler. In transaction mode, a pooler accepts LISTEN but
-/// forwards no notifications.
-void Database::probe() {
-  probing_ = true;
-  timer_ = host_.loop().after(Connection::kTimeout / 10, [this] { poll(kPooled); });
-  probe_.open(url_.text(), [this] {
-    probe_.run("NOTIFY sse_events",
-               [this](const Rows&) { timer_ = host_.loop().after(kNotificationWay, [this] { poll(kPooled); }); });
-  });
-}
-
-void Database::endProbe() {
-  probing_ = false;
-  probe_.close();
+  rows.text(0, "process") == connection_.process() ? begin(true) : probe_.start(url_.text(), "sse_events");
 }
 
 void Database::poll(const std::string& why) {
@@ -85,7 +67,6 @@ void Database::poll(const std::string& why) {
 }
 
 void Database::begin(bool notified) {
-  endProbe();
   connected_.set(1);
   timer_ = host_.loop().after(kReconnect, [this] { recovered(); });
   reader_.begin(notified);

@@ -3,10 +3,11 @@
 #include <functional>
 #include <string>
 
-#include "input/postgres/connection.h"
 #include "input/postgres/reader.h"
 #include "input/postgres/statements.h"
-#include "input/postgres/url.h"
+#include "shared/postgres/connection.h"
+#include "shared/postgres/listen_probe.h"
+#include "shared/postgres/url.h"
 #include "sse/standing_warnings.h"
 
 namespace sse::postgres {
@@ -28,8 +29,6 @@ class Database {
   void connect();
   void disconnect();
   void greeted(const Rows& rows);
-  void probe();
-  void endProbe();
   void poll(const std::string& why);
   void begin(bool notified);
   void recovered();
@@ -41,9 +40,8 @@ class Database {
   Statements statements_;
   Gauge& connected_;
   Connection connection_;
-  Connection probe_;
+  ListenProbe probe_;
   Reader reader_;
-  bool probing_ = false;
   std::string problem_;  ///< the last error that was logged
   StandingWarnings warnings_;
   Registration timer_;

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "input/postgres/connection.h"
 #include "input/postgres/split_detector.h"
+#include "shared/postgres/connection.h"
 #include "sse/standing_warnings.h"
 
 namespace sse::postgres {

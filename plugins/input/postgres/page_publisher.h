@@ -7,9 +7,9 @@
 #include <unordered_map>
 #include <vector>
 
-#include "input/postgres/connection.h"
 #include "input/postgres/statements.h"
 #include "shared/lifetime.h"
+#include "shared/postgres/connection.h"
 #include "sse/host.h"
 #include "sse/standing_warnings.h"
 

@@ -1,10 +1,8 @@
 #include <memory>
-#include <string>
 #include <string_view>
 
 #include "input/postgres/database.h"
-#include "input/postgres/url.h"
-#include "shared/credentials/credential.h"
+#include "shared/postgres/url_option.h"
 #include "sse/config.h"
 #include "sse/descriptor.h"
 #include "sse/input.h"
@@ -12,33 +10,17 @@
 namespace sse::postgres {
 namespace {
 
-constexpr Option kOptions[] = {
-    {.key = "postgres.url",
-     .type = OptionType::String,
-     .default_text = nullptr,
-     .help = "libpq connection string of the database that contains the tables from postgres.sql, such as "
-             "postgresql://user:password@host/name",
-     .secret = true,
-     .reload = true},
-};
-
-Result<void> checkUrl(const std::string& text) {
-  const auto url = Url::parse(text);
-  return url ? Result<void>() : url.error();
-}
+constexpr Option kOptions[] = {kUrlOption};
 
 class Postgres final : public Input {
  public:
   Result<void> configure(Host& host, std::string_view settings_json) override {
     host_ = &host;
-    const Settings settings(settings_json);
-    if (auto checked = checkUrl(settings.string("postgres.url")); !checked) return checked;
-    url_ = std::make_unique<credentials::Credential>(host, settings, "postgres.url", checkUrl);
-    return {};
+    return url_.configure(host, Settings(settings_json));
   }
 
   Result<void> start() override {
-    database_ = std::make_unique<Database>(*host_, [this] { return *Url::parse(url_->reread()); });
+    database_ = std::make_unique<Database>(*host_, [this] { return url_.read(); });
     return {};
   }
 
@@ -56,7 +38,7 @@ class Postgres final : public Input {
 
  private:
   Host* host_ = nullptr;
-  std::unique_ptr<credentials::Credential> url_;
+  UrlOption url_;
   std::unique_ptr<Database> database_;
 };
 

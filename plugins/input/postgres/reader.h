@@ -2,11 +2,11 @@
 
 #include <string>
 
-#include "input/postgres/connection.h"
 #include "input/postgres/inspector.h"
 #include "input/postgres/page_publisher.h"
 #include "input/postgres/settled_rows.h"
 #include "input/postgres/statements.h"
+#include "shared/postgres/connection.h"
 #include "sse/messages.h"
 
 namespace sse::postgres {

@@ -4,6 +4,8 @@
 #include <initializer_list>
 #include <utility>
 
+#include "shared/postgres/parameters.h"
+
 namespace sse::postgres {
 namespace {
 
@@ -173,12 +175,6 @@ std::string literal(std::string_view text) {
   return out + "'";
 }
 
-std::string identifier(std::string_view name) {
-  std::string out = "\"";
-  for (const char each : name) out.append(each == '"' ? 2 : 1, each);
-  return out + "\"";
-}
-
 std::string snapshot(const std::string& text) { return literal(text) + "::pg_snapshot"; }
 std::string_view truth(bool value) { return value ? "true" : "false"; }
 
@@ -221,7 +217,7 @@ void Settled::add(const Settled& other) {
 Statements::Statements(std::string_view node, std::string_view schema)
     : node_(node),
       is_own_("starts_with(node, " + literal(node) + ")"),
-      search_path_(schema.empty() ? "" : "SET LOCAL search_path = " + identifier(schema) + ", public;\n") {}
+      search_path_(schema.empty() ? "" : "SET LOCAL search_path = " + quoteIdentifier(schema) + ", public;\n") {}
 
 std::string Statements::transaction(std::string_view isolation, const std::string& statements) const {
   return filled(kBegin, {{"isolation", isolation}}) + search_path_ + statements;

@@ -1,4 +1,4 @@
-#include "input/postgres/trust_store.h"
+#include "shared/postgres/trust_store.h"
 
 #include <cstdlib>
 #include <doctest/doctest.h>

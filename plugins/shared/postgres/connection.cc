@@ -1,11 +1,12 @@
-#include "input/postgres/connection.h"
+#include "shared/postgres/connection.h"
 
 #include <poll.h>
 #include <sstream>
+#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "input/postgres/trust_store.h"
+#include "shared/postgres/trust_store.h"
 
 namespace sse::postgres {
 namespace {
@@ -54,23 +55,41 @@ std::shared_ptr<PGconn> connectTo(const std::string& url) {
   return connection;
 }
 
-std::string problemOf(const PGresult* result) {
-  constexpr std::string_view kNoSuchTable = "42P01";
-  const char* state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
-  const char* message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
-  const std::string text = message != nullptr ? message : PQresultErrorMessage(result);
-  return state != nullptr && state == kNoSuchTable ? text + "; run postgres.sql in this database" : text;
+std::string errorField(const PGresult* result, int field) {
+  const char* value = PQresultErrorField(result, field);
+  return value != nullptr ? value : "";
+}
+
+bool sendStatement(PGconn* connection, const Statement& statement) {
+  constexpr int kBinary = 1;
+  std::vector<Oid> types;
+  std::vector<const char*> values;
+  std::vector<int> lengths;
+  for (const auto& parameter : statement.parameters) {
+    types.push_back(static_cast<Oid>(parameter.type));
+    values.push_back(parameter.value ? parameter.value->data() : nullptr);
+    lengths.push_back(parameter.value ? static_cast<int>(parameter.value->size()) : 0);
+  }
+  const std::vector<int> formats(types.size(), kBinary);
+  return PQsendQueryParams(connection, statement.sql.c_str(), static_cast<int>(types.size()), types.data(),
+                           values.data(), lengths.data(), formats.data(), kBinary) == 1;
+}
+
+bool sendTransaction(PGconn* connection, const std::vector<Statement>& statements) {
+  if (PQenterPipelineMode(connection) != 1) return false;
+  if (!sendStatement(connection, {"BEGIN ISOLATION LEVEL READ COMMITTED"})) return false;
+  for (const auto& statement : statements) {
+    if (!sendStatement(connection, statement)) return false;
+  }
+  return sendStatement(connection, {"COMMIT"}) && PQpipelineSync(connection) == 1;
+}
+
+std::string timeoutMessage(Duration timeout) {
+  const auto ms = timeout.count();
+  return "no response within " + (ms % 1000 == 0 ? std::to_string(ms / 1000) + " s" : std::to_string(ms) + " ms");
 }
 
 }  // namespace
-
-bool Rows::has(int row, const char* column) const {
-  return PQgetisnull(result_.get(), row, PQfnumber(result_.get(), column)) == 0;
-}
-
-std::string Rows::text(int row, const char* column) const {
-  return has(row, column) ? PQgetvalue(result_.get(), row, PQfnumber(result_.get(), column)) : "";
-}
 
 void Connection::open(const std::string& url, std::function<void()> opened) {
   close();
@@ -89,12 +108,22 @@ void Connection::open(const std::string& url, std::function<void()> opened) {
                 });
 }
 
-void Connection::run(const std::string& statements, std::function<void(const Rows&)> done) {
-  done_ = std::move(done);
+void Connection::run(const std::string& statements, Done done, Rejected rejected) {
   watch_.cancel();
-  const bool sent = PQsendQuery(connection_.get(), statements.c_str()) == 1 && watch();
-  const std::string why = sent ? "no response within 30 s" : PQerrorMessage(connection_.get());
-  timeout_ = host_.loop().after(sent ? kTimeout : Duration(0), [this, why] { fail(why); });
+  await(PQsendQuery(connection_.get(), statements.c_str()) == 1, std::move(done), std::move(rejected));
+}
+
+void Connection::transact(const std::vector<Statement>& statements, Done done, Rejected rejected) {
+  watch_.cancel();
+  await(sendTransaction(connection_.get(), statements), std::move(done), std::move(rejected));
+}
+
+void Connection::await(bool sent, Done done, Rejected rejected) {
+  done_ = std::move(done);
+  rejected_ = std::move(rejected);
+  const bool pending = sent && watch();
+  const std::string why = pending ? timeoutMessage(query_timeout_) : PQerrorMessage(connection_.get());
+  timeout_ = host_.loop().after(pending ? query_timeout_ : Duration(0), [this, why] { fail(why); });
 }
 
 /// Flushes the output and watches the socket. Returns false if the connection is broken. libpq closes the socket of a
@@ -121,24 +150,55 @@ void Connection::exchange() {
   }
   bool notified = false;
   for (; PGnotify* notice = PQnotifies(connection); notified = true) PQfreemem(notice);
-  if (done_ && !timeout_.active()) std::exchange(done_, nullptr)(std::exchange(rows_, Rows()));
+  if (done_ && !timeout_.active()) complete();
   if (notified && connection_) callbacks_.notified();
 }
 
 /// Reads the available results and cancels the timeout after the last one. Returns false if the connection has failed.
 bool Connection::readResults() {
-  while (done_ && timeout_.active() && PQisBusy(connection_.get()) == 0) {
-    PGresult* result = PQgetResult(connection_.get());
+  PGconn* connection = connection_.get();
+  while (done_ && timeout_.active() && PQstatus(connection) == CONNECTION_OK && PQisBusy(connection) == 0) {
+    PGresult* result = PQgetResult(connection);
     if (result == nullptr) {
-      timeout_.cancel();
-      break;
+      // In a pipeline, this only separates the results of two statements.
+      if (PQpipelineStatus(connection) == PQ_PIPELINE_OFF) timeout_.cancel();
+      continue;
     }
-    rows_ = Rows(result);
-    if (PQresultStatus(result) != PGRES_FATAL_ERROR) continue;
-    fail(problemOf(result));
-    return false;
+    const Rows rows(result);
+    const auto status = PQresultStatus(result);
+    if (status == PGRES_TUPLES_OK) rows_ = rows;
+    if (status == PGRES_FATAL_ERROR && !recordError(result)) return false;
+    if (status == PGRES_PIPELINE_SYNC && PQexitPipelineMode(connection) != 1) {
+      fail(PQerrorMessage(connection));
+      return false;
+    }
   }
   return true;
+}
+
+/// Returns false if the error ends the connection. Only the server's severity ERROR proves a rollback. The server's
+/// FATAL errors, and those of libpq or a pooler, may follow a commit.
+bool Connection::recordError(const PGresult* result) {
+  constexpr std::string_view kNoSuchTable = "42P01";
+  SqlError error{errorField(result, PG_DIAG_SQLSTATE), errorField(result, PG_DIAG_MESSAGE_PRIMARY)};
+  if (error.message.empty()) error.message = PQresultErrorMessage(result);
+  const bool connection_error = error.state.starts_with("08");
+  if (rejected_ && !connection_error && errorField(result, PG_DIAG_SEVERITY_NONLOCALIZED) == "ERROR") {
+    error_ = std::move(error);
+    return true;
+  }
+  fail(error.state == kNoSuchTable ? error.message + "; run postgres.sql in this database" : error.message);
+  return false;
+}
+
+void Connection::complete() {
+  const auto done = std::exchange(done_, nullptr);
+  const auto rejected = std::exchange(rejected_, nullptr);
+  const auto rows = std::exchange(rows_, Rows());
+  const auto error = std::exchange(error_, std::nullopt);
+  if (!error) return done(rows);
+  if (PQtransactionStatus(connection_.get()) == PQTRANS_IDLE) return rejected(*error);
+  run("ROLLBACK", [rejected, cause = *error](const Rows&) { rejected(cause); });
 }
 
 void Connection::finish(Duration limit) {
@@ -156,6 +216,8 @@ void Connection::close() {
   opening_.reset();
   connection_.reset();
   done_ = nullptr;
+  rejected_ = nullptr;
+  error_.reset();
   rows_ = Rows();
 }
 

@@ -1,4 +1,4 @@
-#include "input/postgres/url.h"
+#include "shared/postgres/url.h"
 
 #include <algorithm>
 #include <array>

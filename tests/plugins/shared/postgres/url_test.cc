@@ -1,4 +1,4 @@
-#include "input/postgres/url.h"
+#include "shared/postgres/url.h"
 
 #include <doctest/doctest.h>
 

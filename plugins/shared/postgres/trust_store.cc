@@ -1,4 +1,4 @@
-#include "input/postgres/trust_store.h"
+#include "shared/postgres/trust_store.h"
 
 #include <algorithm>
 #include <array>
@@ -7,7 +7,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "input/postgres/url.h"
+#include "shared/postgres/url.h"
 
 namespace sse::postgres {
 namespace {
