@@ -92,18 +92,28 @@ export class Proxy {
     });
   }
 
-  /** What servers send waits until the function that this gives is called. */
+  /** Buffers the servers' data, also on new connections, until the returned function is called. */
   delay() {
-    const pairs = [...this.#pairs];
-    for (const [from, to] of pairs) to.unpipe(from).pause();
-    return () => pairs.forEach(([from, to]) => to.pipe(from));
+    return this.#delay((from, to) => [to, from]);
   }
 
-  /** The same with what clients send. */
+  /** Like `delay`, for the clients' data. */
   delayRequests() {
-    const pairs = [...this.#pairs];
-    for (const [from, to] of pairs) from.unpipe(to).pause();
-    return () => pairs.forEach(([from, to]) => from.pipe(to));
+    return this.#delay((from, to) => [from, to]);
+  }
+
+  #delay(direction) {
+    const paused = [];
+    const obstacle = (from, to) => {
+      const [source, target] = direction(from, to);
+      source.unpipe(target).pause();
+      paused.push([source, target]);
+    };
+    this.#obstruct(obstacle);
+    return () => {
+      if (this.#obstacle === obstacle) this.#obstacle = undefined;
+      for (const [source, target] of paused) source.pipe(target);
+    };
   }
 
   restore() {

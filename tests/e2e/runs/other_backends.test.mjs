@@ -107,7 +107,7 @@ scenario('the Go program publishes once if the response to its first attempt is 
   const node = await stage.node(config);
   const proxy = await Proxy.to(node);
   stage.defer(() => proxy.close());
-  proxy.server.on('connection', () => proxy.delay());
+  proxy.delay();
   const { model, headers, exitsWith } = await startGo(stage, [proxy, node]);
   await until('the first attempt', async () => (await ordersAt(node, headers)).length > 0);
   proxy.cut();
