@@ -78,8 +78,9 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
       writer.write('x'.repeat(2e6));
       await has(node, 'c', 3 + 2e6);
       await stop(front, 'c');
-      const answer = await until('the writer hears of it', () => writer.answered ?? void writer.write('more'));
-      assert.equal(answer.ended, 'stopped');
+      // Traefik closes the connection right after the response, so another write could fail before that is read.
+      const { status, ended } = await writer.answer();
+      assert.deepEqual({ status, ended }, { status: 409, ended: 'stopped' });
     },
     options,
   );
