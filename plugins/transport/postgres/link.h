@@ -1,0 +1,70 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "shared/postgres/connection.h"
+#include "shared/postgres/url.h"
+
+namespace sse::postgres::transport {
+
+/// A connection with a queue of transactions. Each request gets exactly one callback, unless the link is destroyed
+/// first. Owned by a Session or a UrlChange. [control]
+class Link {
+ public:
+  struct Request {
+    std::vector<Statement> statements;
+    Connection::Done done = [](const Rows&) {};
+    /// An empty SqlError::state means that there was no response, so the transaction may have committed.
+    Connection::Rejected failed = [](const SqlError&) {};
+  };
+  struct Callbacks {
+    /// The connection has failed, or an error shows that no call can succeed on it. The owner must call `close`.
+    Connection::Rejected broken;
+    std::function<void()> notified = [] {};
+  };
+
+  Link(Host& host, Duration timeout, Callbacks callbacks);
+
+  /// Connects, or replaces the connection after the transaction in progress. Requests wait in the meantime.
+  void open(const Url& url);
+  /// Fails all requests, including later ones, until the next `open`.
+  void close();
+  void send(Request request);
+
+  /// Returns the statements that call a function of postgres-log.sql. Its result has the alias `result`.
+  [[nodiscard]] std::vector<Statement> call(std::string_view function, std::vector<Parameter> arguments) const;
+  [[nodiscard]] const Url& url() const { return url_; }
+  /// See Connection::process. Call it only from Request::done.
+  [[nodiscard]] std::string process() const { return connection_.process(); }
+
+ private:
+  enum class State : std::uint8_t { Closed, Outdated, Open };
+  struct Queued {
+    Request request;
+    Clock::time_point deadline;
+  };
+
+  void advance();
+  Request takeFirst();
+  void onRejected(const SqlError& error);
+
+  Host& host_;
+  const Duration timeout_;
+  const Callbacks callbacks_;
+  Connection connection_;
+  Url url_;
+  State state_ = State::Closed;
+  std::deque<Queued> queue_;
+  bool in_flight_ = false;  ///< the first request of the queue has been sent
+};
+
+/// Converts an event number or a size to a `bigint`. Larger values become the maximum.
+Parameter numberParameter(std::uint64_t number);
+std::uint64_t numberAt(const Rows& rows, int row, const char* column);
+
+}  // namespace sse::postgres::transport
