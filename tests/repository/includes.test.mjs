@@ -41,7 +41,7 @@ const fences = [
   [/^boost\/dll/, /^core\/kernel\/plugin_catalogue/],
   [/^boost\/program_options/, /^core\/config\/cli/],
   [/^boost\/(beast|asio)/, /^core\/http\//],
-  [/^nghttp2\//, /^core\/http\//],
+  [/^nghttp2\//, /^core\/http\/|^bench\//],
   [/^iconv\.h/, /^core\/(http\/charset|sdk\/sse\/file)/],
   [
     /^openssl\//,
