@@ -14,14 +14,6 @@ namespace {
 
 using nlohmann::ordered_json;
 
-std::vector<std::string> owners(const Registry& registry) {
-  std::vector<std::string> names;
-  for (const auto& row : registry.rows()) {
-    if (std::find(names.begin(), names.end(), row.owner) == names.end()) names.push_back(row.owner);
-  }
-  return names;
-}
-
 /// Other names of the row: keys, then variables but for the key's own.
 std::vector<std::string> otherNames(const Row& row) {
   auto names = row.aliases;
@@ -75,10 +67,10 @@ std::string memberTables(const Registry& registry, const std::string& owner) {
 
 std::string describeText(const Registry& registry) {
   std::string text;
-  for (const auto& owner : owners(registry)) {
+  for (const auto& owner : registry.owners()) {
     text += (text.empty() ? "" : "\n") + owner + "\n";
     for (const auto& row : registry.rows()) {
-      if (row.owner != owner) continue;
+      if (!row.isOwnedBy(owner)) continue;
       auto traits = notes(row);
       traits.insert(traits.begin(), row.default_text ? "default " + *row.default_text : "no default");
       text += "  --" + row.key + " <" + std::string(typeName(row.type)) + ">  " + variablesOf(row).front() + "\n";
@@ -127,11 +119,11 @@ std::string describeMarkdown(const Registry& registry) {
       "Changes to options marked *reloads* take effect on SIGHUP. Other changes require a restart. The value of an\n"
       "option marked *secret* is never shown, and can be read from a file with the matching `_file` option.\n"
       "[Concepts](concepts.md) explains terms such as *channel*, *run*, *gap* and *current value*.\n";
-  for (const auto& owner : owners(registry)) {
+  for (const auto& owner : registry.owners()) {
     page += "\n## " + owner +
             "\n\n| option | type | environment | default | description |\n| --- | --- | --- | --- | --- |\n";
     for (const auto& row : registry.rows()) {
-      if (row.owner == owner) page += markdownRow(row);
+      if (row.isOwnedBy(owner)) page += markdownRow(row);
     }
     page += memberTables(registry, owner);
   }

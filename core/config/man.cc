@@ -96,11 +96,11 @@ std::string optionTables(const Registry& registry) {
       "Sizes use B, KiB, MiB or GiB (64MiB); 64MB and 64M mean the same as 64MiB.\n"
       "Lists are arrays in a file and comma\\-separated elsewhere.\n"
       "Changes to options marked \"reloads\" take effect on SIGHUP; other changes require a restart.\n";
-  std::string owner;
-  for (const auto& row : registry.rows()) {
-    if (row.owner != owner) text += ".SS " + plain(row.owner) + "\n";
-    owner = row.owner;
-    text += option(row);
+  for (const auto& owner : registry.owners()) {
+    text += ".SS " + plain(owner) + "\n";
+    for (const auto& row : registry.rows()) {
+      if (row.isOwnedBy(owner)) text += option(row);
+    }
   }
   return text;
 }

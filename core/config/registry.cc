@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <tuple>
 
 #include "config/hint.h"
 #include "config/value.h"
@@ -23,6 +24,10 @@ void addOnce(std::vector<std::string>& names, std::string name) {
 }
 
 }  // namespace
+
+bool Row::isOwnedBy(std::string_view name) const {
+  return owner == name || std::ranges::find(co_owners, name) != co_owners.end();
+}
 
 std::string_view typeName(OptionType type) {
   switch (type) {
@@ -117,6 +122,17 @@ bool isPiece(std::string_view name, std::string_view key) {
   return key.starts_with(name) || lastPart(key).starts_with(name) || name.starts_with(std::string(key) + "_");
 }
 
+/// Returns true if two different plugins declare an option with the same names and values.
+bool canShare(const Row& known, const Row& added) {
+  const auto of_plugin = [](const Row& row) { return row.owner.find('/') != std::string::npos; };
+  const auto definition = [](const Row& row) {
+    return std::tie(row.key, row.type, row.default_text, row.aliases, row.variables, row.choices, row.min, row.max,
+                    row.secret, row.path, row.file_of);
+  };
+  return of_plugin(known) && of_plugin(added) && !known.isOwnedBy(added.owner) &&
+         definition(known) == definition(added);
+}
+
 /// Collects the problems of one row.
 class RowCheck {
  public:
@@ -190,7 +206,7 @@ std::vector<std::string> Registry::add(const std::string& owner, std::span<const
     if (row.secret) take(fileTwin(row));
   }
   if (problems.empty()) {
-    for (const auto& row : table.rows_) append(row);
+    for (const auto& row : table.rows_) appendOrShare(row);
   }
   problems_.insert(problems_.end(), problems.begin(), problems.end());
   return problems;
@@ -212,6 +228,7 @@ void Registry::checkClashes(const Row& row, const Registry& table, std::vector<s
       const auto found = (registry->*names).find(name);
       if (found == (registry->*names).end()) continue;
       const auto& other = registry->rows_[found->second];
+      if (canShare(other, row)) continue;
       problems.push_back(row.owner + ": option " + inQuotes(row.key) + ": " + what + " " + inQuotes(name) +
                          " is already used by option " + inQuotes(other.key) + " of " + other.owner);
       return false;
@@ -239,6 +256,23 @@ void Registry::append(Row row) {
   rows_.push_back(std::move(row));
 }
 
+void Registry::appendOrShare(const Row& row) {
+  const auto index = indexOf(row.key);
+  if (index == rows_.size()) return append(row);
+  Row& shared = rows_[index];
+  shared.co_owners.push_back(row.owner);
+  shared.reload = shared.reload && row.reload;
+}
+
+std::vector<std::string> Registry::owners() const {
+  std::vector<std::string> names;
+  for (const auto& row : rows_) addOnce(names, row.owner);
+  for (const auto& row : rows_) {
+    for (const auto& name : row.co_owners) addOnce(names, name);
+  }
+  return names;
+}
+
 std::size_t Registry::indexOf(std::string_view key) const {
   const auto found = keys_.find(key);
   return found == keys_.end() ? rows_.size() : found->second;
@@ -253,9 +287,21 @@ Registry Registry::section(std::string_view name) const {
   Registry section;
   const auto group = std::string(name) + ".";
   const auto* exact = find(name);
+  const auto is_other = [name](const std::string& owner) {
+    return owner != name && !owner.ends_with("/" + std::string(name));
+  };
   for (const auto& row : rows_) {
-    const bool owned = row.owner == name || row.owner.ends_with("/" + std::string(name));
-    if (owned || row.key.starts_with(group) || &row == exact) section.append(row);
+    auto named = row.co_owners;
+    named.insert(named.begin(), row.owner);
+    std::erase_if(named, is_other);
+    if (!named.empty()) {
+      Row owned = row;
+      owned.owner = named.front();
+      owned.co_owners.assign(named.begin() + 1, named.end());
+      section.append(std::move(owned));
+    } else if (row.key.starts_with(group) || &row == exact) {
+      section.append(row);
+    }
   }
   return section;
 }

@@ -19,7 +19,8 @@ class Registry;
 /// One option as the node knows it: an sse::Option with its lists split and its environment variables derived. Owns
 /// its texts, so it outlives the library the table came from. Immutable once it is in a Registry. [any]
 struct Row {
-  std::string owner;  ///< the component whose table it is from
+  std::string owner;                   ///< the component whose table it is from
+  std::vector<std::string> co_owners;  ///< further plugins that declare the same option
   std::string key;
   OptionType type = OptionType::String;
   std::optional<std::string> default_text;
@@ -35,6 +36,8 @@ struct Row {
   std::string file_of;  ///< the secret's key, where this row is its `_file` twin; else empty
   /// Of a List of objects: what each object may have, the first of which it must have; else null.
   std::shared_ptr<const Registry> members;
+
+  [[nodiscard]] bool isOwnedBy(std::string_view name) const;
 };
 
 /// The word of a type as `options --format json` prints it.
@@ -55,7 +58,10 @@ Row fileTwin(const Row& secret);
 class Registry {
  public:
   /// Takes over a table, with a twin `<key>_file` for each secret; or, where anything is wrong with it, nothing of it.
-  /// Returns what is wrong, one text each, and keeps it for `problems`. [owner]
+  /// Returns what is wrong, one text each, and keeps it for `problems`.
+  ///
+  /// Plugins share a row if their declarations differ at most in `help` and `reload`. The row has the first plugin's
+  /// help text, and reloads only if all of them can reload it. [owner]
   std::vector<std::string> add(const std::string& owner, std::span<const Option> options);
 
   /// The same for one option of type List whose items are objects with `members`, the first of which is required.
@@ -67,6 +73,9 @@ class Registry {
 
   /// In the order of the tables; a twin follows its secret. [owner]
   [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
+
+  /// Returns each component that owns an option, once. [owner]
+  [[nodiscard]] std::vector<std::string> owners() const;
 
   /// The row with this key or alias; nullptr: none. Ends with the next `add`. [owner]
   [[nodiscard]] const Row* find(std::string_view key) const;
@@ -93,6 +102,7 @@ class Registry {
 
   void checkClashes(const Row& row, const Registry& table, std::vector<std::string>& problems) const;
   void append(Row row);
+  void appendOrShare(const Row& row);
 
   std::vector<Row> rows_;
   Names keys_;       ///< with aliases

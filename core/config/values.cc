@@ -55,7 +55,7 @@ std::string Values::settingsJson(std::string_view owner) const {
   auto settings = nlohmann::json::object();
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     const auto& row = registry_.rows()[i];
-    if (row.owner == owner) settings[row.key] = *slots_[i].value;
+    if (row.isOwnedBy(owner)) settings[row.key] = *slots_[i].value;
   }
   return settings.dump();
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "base/joined.h"
 #include "config/units.h"
@@ -33,15 +34,32 @@ bool isSet(const config::Values& values, const char* key) {
   return values.registry().find(key) != nullptr && values.source(key) != "default" && values.has(key);
 }
 
-/// Returns the options that are set, grouped by owner. For a secret from a file, lists the option that names the file.
-std::map<std::string, std::vector<std::string>> setKeys(const config::Values& values) {
+/// Splits a plugin's owner name into its kind and its name.
+std::pair<std::string, std::string> kindAndName(const std::string& owner) {
+  const auto slash = owner.find('/');
+  return {owner.substr(0, slash), slash == std::string::npos ? std::string() : owner.substr(slash + 1)};
+}
+
+/// Returns true if the option belongs to the core, or to at least one plugin that the configuration selects.
+bool hasEffect(const config::Values& values, const config::Row& row) {
+  const auto is_active = [&values](const std::string& owner) {
+    const auto [kind, name] = kindAndName(owner);
+    return std::ranges::find(kChoosing, kind) == kChoosing.end() || isChosen(values, kind, name);
+  };
+  return is_active(row.owner) || std::ranges::any_of(row.co_owners, is_active);
+}
+
+/// Returns the options that are set but have no effect, grouped by their first owner. For a secret from a file, lists
+/// the option that names the file.
+std::map<std::string, std::vector<std::string>> unusedKeys(const config::Values& values) {
   std::map<std::string, std::vector<std::string>> keys;
   std::set<std::string> in_files;
   for (const auto& row : values.registry().rows()) {
     if (!row.file_of.empty() && isSet(values, row.key.c_str())) in_files.insert(row.file_of);
   }
   for (const auto& row : values.registry().rows()) {
-    if (isSet(values, row.key.c_str()) && !in_files.contains(row.key)) keys[row.owner].push_back(row.key);
+    if (!isSet(values, row.key.c_str()) || in_files.contains(row.key)) continue;
+    if (!hasEffect(values, row)) keys[row.owner].push_back(row.key);
   }
   return keys;
 }
@@ -68,16 +86,15 @@ void adviseOnOpenAuth(const config::Values& values, std::vector<Advice>& advice)
 
 void adviseOnUnused(const config::Values& values, std::vector<Advice>& advice) {
   const bool everything = PublicAccess::of(values).everything();
-  for (const auto& [owner, keys] : setKeys(values)) {
-    const auto slash = owner.find('/');
-    const auto kind = owner.substr(0, slash);
-    const auto name = slash == std::string::npos ? std::string() : owner.substr(slash + 1);
-    if (std::ranges::find(kChoosing, kind) == kChoosing.end() || isChosen(values, kind, name)) continue;
+  for (const auto& [owner, keys] : unusedKeys(values)) {
+    const auto [kind, name] = kindAndName(owner);
     std::string text = base::joined(keys, ", ");
     text.append(": no effect, because ").append(kind).append(" (").append(base::joined(chosen(values, kind), ", "));
     text.append(") does not include ").append(name);
     text.append(everything && kind == "auth" ? ", so anyone can do everything" : "");
-    text.append("; add ").append(name).append(" to ").append(kind).append(", or remove ");
+    text.append("; add ").append(name).append(" to ").append(kind);
+    for (const auto& other : values.registry().find(keys.front())->co_owners) text.append(", use ").append(other);
+    text.append(", or remove ");
     text.append(keys.size() == 1 ? "the option" : "the options");
     advice.push_back({Level::Warning, "options-unused", std::move(text)});
   }
@@ -138,7 +155,8 @@ std::string whyNotAlone(const config::Values& values) {
   const char* option = namingPeers(values);
   if (option == nullptr) return {};
   return "transport: " + values.string("transport") + " supports only a single node, but " + option +
-         " lists other nodes, which would not receive its events; for a cluster, use the nats or redis transport, or "
+         " lists other nodes, which would not receive its events; for a cluster, use the postgres, nats or redis "
+         "transport, or "
          "else remove " +
          option;
 }
@@ -148,9 +166,10 @@ std::string whyNoEdits(const config::Values& values, const Guarantees& guarantee
   if (guarantees.log ? guarantees.marks : option == nullptr) return {};
   const auto needs = "protocol: " + base::joined(values.list("protocol"), ", ") +
                      " requires a single order for all changes, but transport " + values.string("transport");
-  if (guarantees.log) return needs + " cannot store those changes; use disk, nats or redis";
+  if (guarantees.log) return needs + " cannot store those changes; use disk, postgres, nats or redis";
   return needs +
-         " provides that only on a single node; for a cluster, use the nats or redis transport, or else remove " +
+         " provides that only on a single node; for a cluster, use the postgres, nats or redis transport, or else "
+         "remove " +
          option;
 }
 
@@ -163,7 +182,7 @@ Advice adviceOnKeeping(const config::Values& values, const Guarantees& guarantee
             "events are evicted above " +
                 size(values.size("grow.max_bytes")) + " per channel (grow.max_bytes) or " +
                 size(values.size("history.budget")) +
-                " in total (history.budget); to persist them, use the disk, nats or redis transport"};
+                " in total (history.budget); to persist them, use the disk, postgres, nats or redis transport"};
   }
   const auto limits = guarantees.max_age == Duration()
                           ? "according to its own limits"
@@ -183,7 +202,7 @@ std::string askingForPresence(const config::Values& values, bool protocol) {
 std::string whyNoPresence(const config::Values& values, const Guarantees& guarantees, const std::string& asking) {
   if (asking.empty() || guarantees.presence || guarantees.one_node) return {};
   return asking + ": presence updates must reach all nodes, but transport " + values.string("transport") +
-         " does not support that; use relay, nats or redis, or remove " +
+         " does not support that; use relay, postgres, nats or redis, or remove " +
          (asking == "a protocol" ? "the protocol option that enables presence" : asking);
 }
 
@@ -194,7 +213,7 @@ std::vector<Advice> adviceOnTransport(const config::Values& values, const Guaran
     advice.push_back({Level::Warning, "transport-limits",
                       "transport: " + values.string("transport") + " does not support events " + events +
                           ", so such publishes through protocol " + protocols +
-                          " are rejected; if your applications send them, use relay, disk, nats or redis"});
+                          " are rejected; if your applications send them, use relay, disk, postgres, nats or redis"});
   };
   if (protocols.empty()) return advice;
   if (!guarantees.several) refuse("for several channels");

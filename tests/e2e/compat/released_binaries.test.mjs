@@ -13,6 +13,7 @@ import { everyDirection, readersOn } from '../../harness/mixed.mjs';
 import { missing as noNats } from '../../harness/nats.mjs';
 import { freePort } from '../../harness/node.mjs';
 import { Postgres, reading } from '../../harness/postgres.mjs';
+import { logSchema } from '../../harness/postgres_storage.mjs';
 import { binary, builtForTests, linkedIn, plugins, run } from '../../harness/process.mjs';
 import { released, selectedReleases } from '../../harness/released.mjs';
 import { Build } from '../../harness/released_features.mjs';
@@ -167,11 +168,16 @@ const uses = {
     assert.deepEqual(await reader.take(1), ['record']);
   },
   async 'input-postgres'(stage, start) {
-    const database = await (await Postgres.begin(stage)).database();
-    const reader = await stage.subscribe(await start(reading(database)), '/subscribe/c');
-    await database.query("SELECT sse_publish('c', 'row')");
-    assert.deepEqual(await reader.take(1), ['row']);
-    await database.emptied();
+    const server = await Postgres.begin(stage);
+    // Today's postgres transport shares the option postgres.url with the released input.
+    for (const transport of ['relay', 'postgres']) {
+      const database = await server.database();
+      if (transport === 'postgres') await database.query(await logSchema());
+      const reader = await stage.subscribe(await start(reading(database, { transport })), '/subscribe/c');
+      await database.query("SELECT sse_publish('c', 'row')");
+      assert.deepEqual(await reader.take(1), ['row']);
+      await database.emptied();
+    }
   },
   async 'protocol-durable'(_, start) {
     const node = await start(durable());
