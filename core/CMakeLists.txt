@@ -16,12 +16,17 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   add_executable(sse-cluster main.cc)
   target_link_libraries(sse-cluster PRIVATE sse_command sse_kernel sse_api sse_cluster sse_stream sse_bus sse_config sse_client sse_observe)
   target_compile_definitions(sse-cluster PRIVATE SSE_VERSION="${SSE_FULL_VERSION}")
-  # `sse-cluster sql` prints this file, which packages install in places that are hard to find.
+  # `sse-cluster sql` prints these files, which packages install in places that are hard to find.
   set(sql_file ${PROJECT_SOURCE_DIR}/plugins/input/postgres/postgres.sql)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sql_file})
+  set(log_sql_file ${PROJECT_SOURCE_DIR}/plugins/transport/postgres/postgres-log.sql)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sql_file} ${log_sql_file})
   file(READ ${sql_file} sql)
-  file(CONFIGURE OUTPUT embedded/postgres_sql.h @ONLY
-    CONTENT "#pragma once\ninline constexpr const char* kPostgresSql = R\"embedded(@sql@)embedded\";\n")
+  file(READ ${log_sql_file} log_sql)
+  file(CONFIGURE OUTPUT embedded/postgres_sql.h @ONLY CONTENT [[
+#pragma once
+inline constexpr const char* kPostgresSql = R"embedded(@sql@)embedded";
+inline constexpr const char* kPostgresLogSql = R"embedded(@log_sql@)embedded";
+]])
   target_include_directories(sse-cluster SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded)
   target_link_options(sse-cluster PRIVATE -rdynamic)
   set_target_properties(sse-cluster PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

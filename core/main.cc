@@ -222,7 +222,9 @@ int plugins(const config::CommandLine& line) {
   return printOutput(*described);
 }
 
-int postgresSql(const config::CommandLine& /*line*/) { return printOutput(kPostgresSql); }
+int postgresSql(const config::CommandLine& line) {
+  return printOutput(line.command_flags.contains("log") ? kPostgresLogSql : kPostgresSql);
+}
 
 int help(const config::CommandLine& line) {
   const auto name = line.positional.empty() ? "" : line.positional.front();

@@ -17,6 +17,9 @@ namespace {
 
 const std::vector<CommandFlag> kNoFlags;
 
+const std::vector<CommandFlag> kOfSql{
+    {"log", nullptr, "print the SQL for the transport's event log instead of the input's outbox"}};
+
 /// How the clients among the commands reach a server.
 const std::vector<CommandFlag> kAccess{
     {"token", "TOKEN",
@@ -151,8 +154,9 @@ const std::vector<Command>& commands() {
       {"import", "EXPORT|- [-c FILE] [--keep-ids] [--allow-eviction] [--OPTION VALUE ...]",
        "write a file from export into the unused storage that the configuration names, before its nodes start", 1, 1,
        Takes::Options, kOfImport},
-      {"sql", "", "print the SQL that creates or upgrades the tables and functions of the postgres input", 0, 0,
-       Takes::Nothing, kNoFlags},
+      {"sql", "[--log]",
+       "print the SQL that creates or upgrades the tables and functions of the postgres input or transport", 0, 0,
+       Takes::Nothing, kOfSql},
       {"help", "[COMMAND]", "list the commands, or show the flags of one command (also -h and --help)", 0, 1,
        Takes::Nothing, kNoFlags},
       {"version", "", "print the version (also --version)", 0, 0, Takes::Nothing, kNoFlags},

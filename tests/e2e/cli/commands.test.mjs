@@ -22,6 +22,12 @@ function file(stage, content, name = 'node.json') {
   return path;
 }
 
+scenario('sql --log prints postgres-log.sql', async () => {
+  const { code, stdout } = await run(['sql', '--log']);
+  assert.equal(code, 0);
+  assert.equal(stdout, readFileSync(join(root, 'plugins/transport/postgres/postgres-log.sql'), 'utf8'));
+});
+
 scenario('the sql command prints postgres.sql', async () => {
   const { code, stdout } = await run(['sql']);
   assert.equal(code, 0);
