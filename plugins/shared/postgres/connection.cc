@@ -182,7 +182,8 @@ bool Connection::recordError(const PGresult* result) {
   constexpr std::string_view kNoSuchTable = "42P01";
   SqlError error{errorField(result, PG_DIAG_SQLSTATE), errorField(result, PG_DIAG_MESSAGE_PRIMARY)};
   if (error.message.empty()) error.message = PQresultErrorMessage(result);
-  const bool connection_error = error.state.starts_with("08");
+  // A second error comes from a pooler. Some versions of libpq then never report the end of the pipeline.
+  const bool connection_error = error.state.starts_with("08") || error_.has_value();
   if (rejected_ && !connection_error && errorField(result, PG_DIAG_SEVERITY_NONLOCALIZED) == "ERROR") {
     error_ = std::move(error);
     return true;
