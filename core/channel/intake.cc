@@ -110,7 +110,9 @@ void Intake::reviewOne(Submission& submission) {
   if (!repeats && marks.isBehindEnd(entry, position)) return refuseAsEnded(submission);
   const StoredLog* log = stored ? store_.find(entry.channel()) : nullptr;
   const LocalRunState* run_state = log != nullptr ? log->growth.get() : nullptr;
-  if (run_state != nullptr && !key.empty())
+  // An input's key is remembered only if the transport returns it with the event. A transport that can lose the event
+  // while its source keeps it withholds the key, so that the input's retry is stored.
+  if (run_state != nullptr && !key.empty() && !key.starts_with(kInputKey))
     idempotency_.remember(key, submission.identity, retention_.latest(), position);
   if (!stored || entry.step() == Step::None) return;
   const bool has_arrived = position <= store_.head();

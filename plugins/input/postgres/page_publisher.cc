@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "shared/postgres/outbox_fence.h"
 #include "sse/units.h"
 #include "sse/values.h"
 
@@ -24,6 +25,7 @@ bool isLater(std::string_view id, std::string_view other) {
 PagePublisher::PagePublisher(Host& host, std::function<void(const Settled&)> done)
     : host_(host),
       done_(std::move(done)),
+      shares_database_(host.bus().wanted(OutboxServerChanged::kTopic)),
       published_(host.metrics().counter("sse_postgres_rows_total", kRowsHelp, {{"outcome", "published"}})),
       refused_(host.metrics().counter("sse_postgres_rows_total", kRowsHelp, {{"outcome", "refused"}})) {}
 
@@ -48,12 +50,21 @@ void PagePublisher::begin(const Rows& rows) {
 }
 
 void PagePublisher::offer() {
+  if (shares_database_) {
+    // Moving the fence to this page's server could let the rows of an abandoned page pass it.
+    if (in_flight_ > 0) {
+      timer_ = host_.loop().after(kAgain, [this] { offer(); });
+      return;
+    }
+    host_.bus().publish(OutboxServerChanged{std::stoll(page_.server)});
+  }
   open_ = static_cast<std::size_t>(std::ranges::count(rows_, false, &Row::settled));
+  in_flight_ += open_;
   for (Row& row : rows_) {
     if (row.settled) continue;
     auto done = [this, &row, key = row.key, alive = alive_.watch(),
                  current = watchOf(current_)](const Result<std::string>& id) {
-      if (id && !alive.expired()) remember(key, *id);
+      if (!alive.expired()) noteOutcome(key, id);
       if (current.expired()) return;
       settle(row, id);
       if (--open_ == 0) end();
@@ -73,8 +84,14 @@ void PagePublisher::settle(Row& row, const Result<std::string>& outcome) {
   }
 }
 
-void PagePublisher::remember(const std::string& key, const std::string& event_id) {
+void PagePublisher::noteOutcome(const std::string& key, const Result<std::string>& outcome) {
+  if (--in_flight_ == 0 && shares_database_) host_.bus().publish(OutboxServerChanged{});
+  if (!outcome) return;
   published_.add();
+  if (!shares_database_) remember(key, *outcome);
+}
+
+void PagePublisher::remember(const std::string& key, const std::string& event_id) {
   if (newer_.size() >= kRemembered) older_ = std::exchange(newer_, {});
   newer_.emplace(key, event_id);
 }
@@ -118,7 +135,7 @@ void PagePublisher::end() {
     timer_ = host_.loop().after(kAgain, [this] { offer(); });
     return;
   }
-  if (reopenOvertakenValues()) return offer();
+  if (!shares_database_ && reopenOvertakenValues()) return offer();
   if (!page_.refused.empty()) reportRejected();
   cancel();
   done_(page_);

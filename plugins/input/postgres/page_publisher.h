@@ -22,6 +22,9 @@ namespace sse::postgres {
 /// A channel's current value must be its last row. For example, if the event log rejects `price 1`, stores `price 2`
 /// and then stores the retry of `price 1`, `price 2` is published again, with an idempotency key that is the same on
 /// every node.
+///
+/// Neither applies with the postgres transport, which stores rows in order and detects duplicates itself. A failover
+/// can lose an event and keep its row, so only the database knows what has been published.
 class PagePublisher {
  public:
   static constexpr Duration kAgain{500};
@@ -35,6 +38,10 @@ class PagePublisher {
   /// Abandons the page. Rows that are in flight may still be published.
   void cancel();
   [[nodiscard]] bool busy() const { return current_.has_value(); }
+  /// Returns true if the current page can never be stored on `server`, and must be read again. See OutboxFence.
+  [[nodiscard]] bool isBoundToOtherServer(const std::string& server) const {
+    return shares_database_ && busy() && page_.server != server;
+  }
 
  private:
   struct Row {
@@ -47,6 +54,8 @@ class PagePublisher {
 
   void offer();
   void settle(Row& row, const Result<std::string>& outcome);
+  /// Called for each outcome, including those of abandoned pages.
+  void noteOutcome(const std::string& key, const Result<std::string>& outcome);
   void remember(const std::string& key, const std::string& event_id);
   /// Returns the event ID of the published row with this idempotency key, or an empty string if it is not remembered.
   [[nodiscard]] std::string recall(const std::string& key) const;
@@ -59,12 +68,14 @@ class PagePublisher {
 
   Host& host_;
   const std::function<void(const Settled&)> done_;
+  const bool shares_database_;  ///< the event log is in the same database as the outbox
   Counter& published_;
   Counter& refused_;
   Lifetime alive_;
   std::optional<Lifetime> current_;  ///< exists while a page is being published
   std::vector<Row> rows_;
-  std::size_t open_ = 0;  ///< number of publishes in flight
+  std::size_t open_ = 0;       ///< number of the current page's publishes in flight
+  std::size_t in_flight_ = 0;  ///< the same, including abandoned pages
   Settled page_;
   std::string problem_;                                 ///< why a row has to be retried
   std::unordered_map<std::string, std::string> newer_;  ///< event IDs of published rows, by idempotency key

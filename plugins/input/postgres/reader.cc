@@ -168,6 +168,11 @@ void Reader::save(const Lease& lease) {
     if (rows.isTrue(0, "stuck")) {
       return connection_.fail("published rows were not deleted; look for a policy or a trigger on sse_events");
     }
+    // Behind a connection pooler, nothing else reveals a failover while a page is being retried.
+    if (page_.isBoundToOtherServer(rows.text(0, "server"))) {
+      page_.cancel();
+      rewind();
+    }
     if (!renews) return step();
     renewed_at_ = asked_at;
     const bool held = rows.isTrue(0, "held");

@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <utility>
 
+#include "shared/postgres/outbox_fence.h"
 #include "shared/postgres/parameters.h"
 
 namespace sse::postgres {
@@ -80,7 +81,6 @@ SELECT EXISTS (SELECT FROM taken) AS taken, (SELECT restored FROM taken) AS rest
   NOT EXISTS (SELECT FROM sse_offset) AS emptied)";
 
 constexpr std::string_view kRenewed = "until = clock_timestamp() + '10s', written = pg_current_xact_id()";
-constexpr std::string_view kServer = "(extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint";
 /// The time is capped because PostgreSQL's latest timestamps overflow a bigint in microseconds.
 constexpr std::string_view kWrittenAt =
     "(CASE WHEN isfinite(at) THEN least(extract(epoch FROM at), 9e12) * 1000000 ELSE 0 END)::bigint";
@@ -147,7 +147,7 @@ constexpr std::string_view kSave = R"(WITH saved AS (
   FROM deleted JOIN unnest(ARRAY[{refused}]::bigint[], ARRAY[{reasons}]::text[]) refusals (id, reason) USING (id)
   ORDER BY id
 )
-SELECT EXISTS (SELECT FROM saved) AS held,
+SELECT EXISTS (SELECT FROM saved) AS held, {server} AS server,
   CASE WHEN (SELECT count(*) FROM deleted) < {count}
     THEN (SELECT count(*) FROM deleted) < (SELECT count(*) FROM sse_events WHERE {named}) END AS stuck)";
 
@@ -250,7 +250,7 @@ std::string Statements::readPage(const Cursor& cursor, bool converts) const {
                                    {"failed", converts ? kHasFailed : truth(false)},
                                    {"upto", upto},
                                    {"was", snapshot(cursor.upto)},
-                                   {"server", kServer},
+                                   {"server", kServerIdentity},
                                    {"written_at", kWrittenAt}});
   if (!converts) return transaction(kCommitted, read);
   return transaction(kOneSnapshot, filled(kTryRows, {{"page", page}}) + read);
@@ -266,7 +266,7 @@ std::string Statements::save(const Settled& rows, const Lease* lease) const {
   const auto named = filled(kNamed, {{"ids", "{" + rows.ids + "}"},
                                      {"written_at", kWrittenAt},
                                      {"newest", std::to_string(rows.newest_us)},
-                                     {"server", kServer},
+                                     {"server", kServerIdentity},
                                      {"then", rows.server}});
   const auto written = lease != nullptr ? *lease : Lease();
   auto name = node_;
@@ -279,6 +279,7 @@ std::string Statements::save(const Settled& rows, const Lease* lease) const {
                                                 {"holder", holder},
                                                 {"own", is_own_},
                                                 {"named", named},
+                                                {"server", kServerIdentity},
                                                 {"count", std::to_string(rows.count)},
                                                 {"refused", refused},
                                                 {"reasons", reasons}}));

@@ -92,7 +92,7 @@ class Statements {
   [[nodiscard]] std::string readPage(const Cursor& cursor, bool converts) const;
 
   /// Deletes `rows`, copies the rejected ones to `sse_refused`, and writes `lease` unless it is null. Returns `held`
-  /// (the lease was written) and `stuck` (some of the rows exist but were not deleted).
+  /// (the lease was written), `stuck` (some of the rows exist but were not deleted) and `server`.
   [[nodiscard]] std::string save(const Settled& rows, const Lease* lease) const;
 
  private:
