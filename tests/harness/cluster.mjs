@@ -15,7 +15,7 @@ import { selectTransports } from './transports.mjs';
  * @property {object} [options] Options of the transport's plugin.
  * @property {string} [retain] Limits retention to this size, such as `1MiB`.
  * @property {boolean} [proxied] With `hasServer`: each node connects to the server via its own proxy.
- * @property {Record<string, unknown>} [serverSettings] By plugin: arguments for Redis, configuration lines for NATS.
+ * @property {Record<string, unknown>} [serverSettings] By plugin: the second argument of its `startStorage`.
  */
 
 /**
@@ -74,7 +74,7 @@ export class Cluster {
       layers.push({ hosts: { peers: this.#ports.map((port) => `127.0.0.1:${port}`) } });
     }
     if (proxied && this.transport.hasServer) {
-      const proxy = await Proxy.to(this.server);
+      const proxy = await Proxy.to(this.storage.pooler ?? this.server);
       this.#stage.defer(() => proxy.close());
       this.proxies[index] = proxy;
       layers.push(this.#pluginConfig(this.storage.optionsVia(proxy.port)));

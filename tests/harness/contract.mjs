@@ -5,6 +5,7 @@ import { onEachTransport } from './cluster.mjs';
 import { publish } from './http.mjs';
 import { merge } from './node.mjs';
 import { publishLines } from './redis_batches.mjs';
+import { selectTransports, transports } from './transports.mjs';
 
 /** @import { Node } from './node.mjs' */
 /** @import { Stage } from './stage.mjs' */
@@ -13,10 +14,20 @@ import { publishLines } from './redis_batches.mjs';
 /** By default, a relay node gives up on a slow peer after a second or two, and may then deliver duplicates. */
 const waitForSlowPeers = { history: { peer_timeout: '1m' }, cluster: { start_timeout: '1m' } };
 
+let rows = Object.values(transports).filter(({ optional }) => !optional);
+
+/** Selects other transports for the contract files that are imported afterwards. @param {typeof rows} selected */
+export function runContractOn(selected) {
+  rows = selected;
+}
+
 /** Like `onEachTransport`, but always includes every stored format. @type {typeof onEachTransport} */
-export function guarantee(name, body, { config = {}, ...setup } = {}) {
-  const defaults = { allFormats: true, seconds: 120, serverSettings: { redis: [] } };
-  onEachTransport(name, body, { ...defaults, ...setup, config: merge(waitForSlowPeers, config) });
+export function guarantee(name, body, { config = {}, where, ...setup } = {}) {
+  const defaults = { seconds: 120, serverSettings: { redis: [] } };
+  const options = { ...defaults, ...setup, config: merge(waitForSlowPeers, config) };
+  for (const row of selectTransports(where, { allFormats: true })) {
+    if (rows.includes(row)) onEachTransport(name, body, { ...options, where: { name: row.name } });
+  }
 }
 
 /** Opens one stream on each node. @param {Stage} stage @param {Node[]} nodes @param {string} path */

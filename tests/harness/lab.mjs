@@ -8,6 +8,9 @@ import { folder, smallDisk } from './disk.mjs';
 import { checkHistory, report } from './load_history.mjs';
 import { makeHosts, missing, nodeOn } from './net.mjs';
 import { NatsServer, missing as noNats } from './nats.mjs';
+import { PgBouncer } from './pgbouncer.mjs';
+import { PostgresServer, missing as noPostgres } from './postgres_server.mjs';
+import { logUrl, startLogServer, user } from './postgres_storage.mjs';
 import { Redis, readyToFailOver, redisServer, safe, sentinel } from './redis.mjs';
 import { RedisCluster } from './redis_cluster.mjs';
 import { linked, scenario } from './stage.mjs';
@@ -51,6 +54,20 @@ const engines = {
           ? await NatsServer.cluster(lab.stage, hosts.length, { hosts, stores })
           : [await NatsServer.start(lab.stage, '', { on: hosts[0], store: stores[0] })];
       return { nats: { servers: lab.servers.map(({ address }) => address) } };
+    },
+  },
+  postgres: {
+    nodes: 3,
+    servers: 3,
+    missing: noPostgres,
+    async start(lab, hosts) {
+      const primary = await startLogServer(lab.stage, [], { on: hosts[0], store: lab.newStore() });
+      lab.servers = [primary];
+      // Not started: a fault makes it a replica and promotes it.
+      lab.standby = await PostgresServer.prepare(lab.stage, [], { on: hosts[1], store: lab.newStore() });
+      if (!lab.scene.pooled) return { postgres: { url: logUrl(primary, lab.standby) } };
+      lab.pooler = await PgBouncer.start(lab.stage, primary, { user, on: hosts[2] });
+      return { postgres: { url: logUrl(lab.pooler) } };
     },
   },
   redis: {

@@ -106,9 +106,15 @@ export async function linked(nodes, ms = 15000) {
   }
 }
 
+/** With SSE_ONLY_TRANSPORT, returns the option that skips a scenario whose name does not mention that transport. */
+function skipOtherTransports(name) {
+  const only = process.env.SSE_ONLY_TRANSPORT;
+  return only && !name.split(/\W+/).includes(only) ? { skip: `SSE_ONLY_TRANSPORT is ${only}` } : {};
+}
+
 /** A test case: `body(stage)`; `options.seconds` (30) is its limit, after which the stage is cleared all the same. */
 export function scenario(name, body, { seconds = 30, ...options } = {}) {
-  test(name, options, async () => {
+  test(name, { ...options, ...skipOtherTransports(name) }, async () => {
     const stage = new Stage();
     let failure;
     try {

@@ -5,6 +5,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { folder, sql } from './disk.mjs';
 import { NatsServer, missing as noNats } from './nats.mjs';
+import { missing as noPostgres } from './postgres_server.mjs';
+import { startPostgresStorage } from './postgres_storage.mjs';
 import { redisServer } from './redis.mjs';
 import { countStored } from './redis_batches.mjs';
 import { until } from './wait.mjs';
@@ -20,7 +22,10 @@ import { until } from './wait.mjs';
  * @property {boolean} clustered A cluster can have several nodes.
  * @property {boolean} hasServer The nodes connect to a storage server, which a test can kill or put behind a proxy.
  * @property {boolean} defaultFormat The row uses the plugin's default format, which earlier releases can read.
+ * @property {boolean} released The earlier releases that tests start have this plugin.
  * @property {boolean} [canPack] The option `pack` changes how the row stores runs; see `withPacks`.
+ * @property {boolean} [optional] The default test command does not install its server, so a separate file runs its
+ *   contract tests; see `runContractOn`.
  * @property {string} [supersededBy] The row of the same plugin that the manual recommends instead.
  * @property {string | false} [skip] Why the row cannot run on this machine.
  * @property {(size: string) => object} retain Returns the node configuration that limits retention to `size`.
@@ -37,6 +42,7 @@ import { until } from './wait.mjs';
  * @property {() => unknown} [newEpoch] Sets a new epoch, as the restore procedure does.
  * @property {(word: string) => number | Promise<number>} [countStored] Counts the stored events that contain `word`.
  * @property {any} [server] With `hasServer`: has `port`, `program`, `kill()` and `start()`.
+ * @property {import('./pgbouncer.mjs').PgBouncer} [pooler] If present, the nodes connect to it instead of `server`.
  * @property {(port: number) => object} [optionsVia] With `hasServer`: the plugin options for connecting via a proxy.
  * @property {() => unknown} [keepLastEntry] With `hasServer`: trims the event log without notifying the nodes.
  */
@@ -53,6 +59,7 @@ const relay = {
   clustered: true,
   hasServer: false,
   defaultFormat: true,
+  released: true,
   retain: (size) => ({ history: { max_bytes: size } }),
   startStorage: async () => ({ options: {} }),
 };
@@ -66,6 +73,7 @@ const disk = {
   clustered: false,
   hasServer: false,
   defaultFormat: true,
+  released: true,
   retain: (size) => ({ disk: { max_size: size } }),
   async startStorage(stage) {
     const path = folder(stage);
@@ -91,6 +99,7 @@ const nats = {
   clustered: true,
   hasServer: true,
   defaultFormat: true,
+  released: true,
   canPack: true,
   skip: noNats,
   retain: (size) => ({ nats: { max_bytes: size } }),
@@ -123,6 +132,7 @@ const redis = {
   clustered: true,
   hasServer: true,
   defaultFormat: true,
+  released: true,
   canPack: true,
   supersededBy: 'redis with batches',
   retain: (size) => ({ redis: { max_bytes: size } }),
@@ -152,7 +162,23 @@ const redisBatches = {
   supersededBy: undefined,
 };
 
-export const transports = { relay, disk, nats, redis, redisBatches };
+/** @type {Transport} */
+const postgres = {
+  name: 'postgres',
+  plugin: 'postgres',
+  options: {},
+  persistent: true,
+  clustered: true,
+  hasServer: true,
+  defaultFormat: true,
+  released: false,
+  optional: true,
+  skip: noPostgres,
+  retain: (size) => ({ postgres: { max_bytes: size } }),
+  startStorage: startPostgresStorage,
+};
+
+export const transports = { relay, disk, nats, redis, redisBatches, postgres };
 
 /**
  * Returns a variant of a row that stores several chunks of a run in one entry.

@@ -1,6 +1,7 @@
-// The cluster of a soak test: two permanent nodes, peers that come and go, and Redis if it is the transport.
+// The cluster of a soak test: two permanent nodes, peers that come and go, and the transport's server.
 import { createHmac, randomBytes } from 'node:crypto';
 import { Node, freePort } from '../harness/node.mjs';
+import { startPostgresStorage } from '../harness/postgres_storage.mjs';
 import { redisServer } from '../harness/redis.mjs';
 import { foundByGossip, linked } from '../harness/stage.mjs';
 
@@ -18,7 +19,7 @@ const limits = {
   grow: { max_ended: 500 },
   jwt: { secret, cache_entries: 2000 },
 };
-const redisLimits = { max_bytes: '16MiB' };
+const logLimits = { max_bytes: '16MiB' };
 
 const features = {
   auth: ['jwt'],
@@ -43,13 +44,14 @@ export class Cluster {
   nodes = [];
   #created = 0;
 
-  /** `stage` stops the permanent nodes and Redis. */
+  /** `stage` stops the permanent nodes and the server. */
   constructor(stage, transport) {
     Object.assign(this, { stage, transport });
   }
 
   async start() {
     if (this.transport === 'redis') this.redis = await redisServer(this.stage, ['--appendonly', 'yes']);
+    if (this.transport === 'postgres') this.postgres = await startPostgresStorage(this.stage);
     for (const name of ['a', 'b']) {
       const node = await this.createNode(name);
       this.stage.defer(() => node.dispose());
@@ -75,7 +77,8 @@ export class Cluster {
       http: { address },
       gossip: { bind: address, port: await freePort(), hosts },
       transport: this.transport,
-      ...(this.redis && { redis: { ...redisLimits, servers: [this.redis.address], batch: true } }),
+      ...(this.redis && { redis: { ...logLimits, servers: [this.redis.address], batch: true } }),
+      ...(this.postgres && { postgres: { ...logLimits, ...this.postgres.options } }),
     });
     return Object.assign(node, { name, credentials: backend });
   }

@@ -11,7 +11,7 @@ import { measure } from './samples.mjs';
 import { allowedGrowth, findProblems, minutesToLevelOff, trends } from './verdict.mjs';
 import { Workload } from './workload.mjs';
 
-const usage = `usage: scripts/soak [OPTION...] relay|redis
+const usage = `usage: scripts/soak [OPTION...] relay|redis|postgres
 
 Runs a cluster under constant churn. Fails if an event is lost or a gap is reported, if the load falls short, or if a
 process grows by more than ${allowedGrowth.memory} MiB per quarter in the second half of the test.
@@ -32,7 +32,9 @@ function parseCommandLine() {
   try {
     const { values, positionals } = parseArgs({ options, allowPositionals: true });
     const transport = positionals.join(' ');
-    if (!['relay', 'redis'].includes(transport)) throw new Error(`expected relay or redis, got "${transport}"`);
+    if (!['relay', 'redis', 'postgres'].includes(transport)) {
+      throw new Error(`expected relay, redis or postgres, got "${transport}"`);
+    }
     const minutes = Number(values.minutes);
     if (!(minutes > 0)) throw new Error(`--minutes: expected a positive number, got "${values.minutes}"`);
     const unknown = values.only.find((name) => !Object.hasOwn(activities, name));

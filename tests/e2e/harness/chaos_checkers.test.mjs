@@ -12,6 +12,7 @@ const released = { released: { node: 'n1', isOld: true } };
 const latestRelease = { released: { node: 'n1' } };
 const failedWait = (from, until, minRequestMs) => ({ ...relay, failedWaits: [{ from, until, minRequestMs }] });
 const loss = (from, until, silent = false) => ({ losses: [{ from, until, silent }] });
+const suspectedLoss = { losses: [{ from: 18, until: 22, silent: false, suspected: true }] };
 const fault = (kind, from, until) => ({ faults: [{ kind, node: 'n1', from, until }] });
 const restartedRelay = { ...relay, ...fault('stop', 5, 30), exits: [{ node: 'n1', at: 15 }] };
 const crashedRelay = { ...restartedRelay, ...fault('kill', 5, 30) };
@@ -147,6 +148,7 @@ const table = {
     ['the storage held a failed write', values([['old']], { first: failed }), fault('pauseStorage', 5, 30)],
     ['a node held a failed write', values([['old']], { first: failed }), fault('pause', 5, 30), 'change undone'],
     ['the storage lost the change', values([['old']]), loss(18, 22)],
+    ['the storage crashed, but kept its data', values([['old']]), suspectedLoss, 'change undone'],
     ['the storage lost only an earlier one', values([['old']]), loss(8, 12), 'change undone'],
     ['writes still fail', values([['old']], { last: failed }), {}, 'rejected after recovery'],
     ['nodes disagree', values([['new'], ['old']]), {}, 'nodes differ'],

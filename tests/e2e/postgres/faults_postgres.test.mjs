@@ -264,7 +264,8 @@ describe('input/postgres', { concurrency: 5 }, () => {
     { seconds: 90 },
   );
 
-  for (const transport of selectTransports({ hasServer: true })) {
+  // Only with these transports can a node lose its log while it still reaches the database.
+  for (const transport of selectTransports({ plugin: ['nats', 'redis'] })) {
     scenario(
       `${transport.name}: a reading node that has lost its log yields to one that has it`,
       async (stage) => {

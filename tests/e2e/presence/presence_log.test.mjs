@@ -100,7 +100,7 @@ for (const transport of selectTransports({ hasServer: true })) {
   );
 }
 
-for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
+for (const transport of selectTransports({ hasServer: true, defaultFormat: true, released: true })) {
   const { plugin, skip } = transport;
   released(
     `${transport.name}: a released node beside is not disturbed`,
@@ -192,6 +192,10 @@ const losses = {
     const user = (...rights) => server.cli('acl', 'setuser', 'default', 'resetkeys', ...rights);
     await user('%R~*', '~{sse}:log', '~{sse}:head');
     return () => user('~*');
+  },
+  postgres: async (server) => {
+    await server.sql('CREATE RULE lose AS ON INSERT TO sse_log_notices DO INSTEAD NOTHING');
+    return () => server.sql('DROP RULE lose ON sse_log_notices');
   },
 };
 for (const transport of selectTransports({ hasServer: true })) {

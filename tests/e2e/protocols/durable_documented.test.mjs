@@ -95,7 +95,7 @@ for (const transport of selectTransports({ hasServer: true, defaultFormat: true 
     `with ${transport.name} a node serves the stream that another one has made`,
     async (stage) => {
       const { port } = (await transport.startStorage(stage)).server;
-      const flags = code(`--transport ${transport.plugin}`).replace(/\d+$/, port);
+      const flags = code(`--transport ${transport.plugin}`).replace(/:\d+/, `:${port}`);
       const [one, other] = await Promise.all([start(stage, flags), start(stage, flags)]);
       await type(one, '# create');
       assert.equal((await read(other)).body, hello);

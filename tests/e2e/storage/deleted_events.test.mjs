@@ -191,7 +191,7 @@ for (const transport of formats) {
   );
 }
 
-for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
+for (const transport of selectTransports({ hasServer: true, defaultFormat: true, released: true })) {
   const { name, skip } = transport;
   released(
     `${name}: the deletions of a released node apply here, and that node still reads the log`,

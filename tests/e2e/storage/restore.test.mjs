@@ -7,6 +7,7 @@ import { folder } from '../../harness/disk.mjs';
 import { closed, contentOf, durable, expect, forkOf, offsetOf, producer } from '../../harness/durable.mjs';
 import { publish } from '../../harness/http.mjs';
 import { tooOld } from '../../harness/nats.mjs';
+import { PostgresServer } from '../../harness/postgres_server.mjs';
 import { Put, has, key, put, readAll, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { selectTransports } from '../../harness/transports.mjs';
@@ -64,10 +65,13 @@ async function assertDurableStreams(node) {
   assert.deepEqual([await contentOf(node, 'open'), await contentOf(node, 'fork')], ['abc', 'abxy']);
 }
 
+/** PostgreSQL is shut down cleanly, because it reports a gap after any crash. */
+const shutDown = (server) => (server instanceof PostgresServer ? server.stop() : server?.kill());
+
 /** Calls `change` while neither the node nor its storage server is running, and starts the server again. */
 async function whileStopped({ node, server }, change) {
   await node.stop();
-  await server?.kill();
+  await shutDown(server);
   change();
   await server?.start();
 }
@@ -117,7 +121,7 @@ for (const transport of selectTransports({ persistent: true }, { allFormats: tru
       const { tag } = (await node.status()).log;
       await newEpoch();
       // The node checks the epoch when it reconnects.
-      await server.kill();
+      await shutDown(server);
       await server.start();
       await until('the node follows the new epoch', async () => (await node.status()).log.tag !== tag, 30_000);
       await until('it accepts events', () => set(node, 'other', '1').catch(() => false));

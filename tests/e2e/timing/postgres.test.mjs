@@ -51,7 +51,8 @@ for (const transport of selectTransports()) {
   );
 }
 
-for (const transport of selectTransports({ hasServer: true })) {
+// Only with these transports can a node lose its log while it still reaches the database.
+for (const transport of selectTransports({ plugin: ['nats', 'redis'] })) {
   scenario(
     `${transport.name}: a page whose answer was lost comes once, after an outage that is longer than the life of a key`,
     async (stage) => {

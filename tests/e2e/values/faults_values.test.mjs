@@ -52,7 +52,7 @@ for (const [name, scene] of Object.entries(table)) {
   scenario(`${name}: readers have their node's values, and nodes agree`, play, optionsOf(scene.engine));
 }
 
-for (const { plugin: engine } of selectTransports({ clustered: true, defaultFormat: true })) {
+for (const { plugin: engine } of selectTransports({ clustered: true, defaultFormat: true, released: true })) {
   const play = async (stage, release) => {
     const lab = await labOf(stage, { engine });
     const last = lab.nodes.pop();

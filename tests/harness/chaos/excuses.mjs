@@ -16,7 +16,8 @@ const overlaps = ({ began, ended = Infinity }, { from, until = Infinity }) => be
  * @param {Timeline} timeline
  * @param {Operation} operation
  */
-export const mayBeLost = (timeline, operation) => timeline.losses.some((loss) => overlaps(operation, loss));
+export const mayBeLost = (timeline, operation) =>
+  timeline.losses.some((loss) => !loss.suspected && overlaps(operation, loss));
 
 /**
  * The same, and no running node knows of the loss, so there may be no gap.

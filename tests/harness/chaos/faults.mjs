@@ -20,7 +20,7 @@ const peersOf = (world, node) => world.nodes.filter((other) => other !== node);
 /** Nothing passes between the node and its peers or its storage. Clients still reach it. */
 function partition(world, { node, ms }) {
   markIsolated(node);
-  const servers = [world.server, world.lab.standby].filter(Boolean);
+  const servers = [world.server, world.lab.standby, world.lab.pooler].filter(Boolean);
   return misfortunes.part(node, ms, [...peersOf(world, node), ...servers]);
 }
 

@@ -5,6 +5,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { missing as noProxy } from '../fronts.mjs';
+import { missing as noPostgres } from '../postgres_server.mjs';
 import { root } from '../process.mjs';
 import { pythonFor } from '../python.mjs';
 import { release } from './schedule.mjs';
@@ -13,7 +14,7 @@ import { release } from './schedule.mjs';
  * Private networks, mounts and process IDs let runs use the same addresses and keep their files in memory. Nothing of a
  * run outlives its launcher, even if that is killed.
  */
-const namespaces = ['--pdeathsig', 'KILL', 'unshare', '--net', '--pid', '--mount-proc', '--kill-child'];
+const namespaces = ['--pdeathsig', 'KILL', 'unshare', '--net', '--ipc', '--pid', '--mount-proc', '--kill-child'];
 const setup = 'mount -t tmpfs tmpfs /run && mkdir /run/tmp && ip link set lo up && TMPDIR=/run/tmp exec "$@"';
 const isolated = (...command) => [...namespaces, 'sh', '-c', setup, 'sh', ...command];
 
@@ -34,6 +35,7 @@ export function cannotRun(plan) {
   if (status !== 0) return `network namespaces are not permitted here: ${error?.message ?? stderr.trim()}`;
   if (plan.linkDelayMs && !existsSync('/dev/net/tun')) return 'there is no /dev/net/tun here';
   if (plan.defaults && noProxy) return noProxy;
+  if (plan.transport === 'postgres') return noPostgres;
   return plan.transport === 'nats' && (findNats().missing ?? false);
 }
 

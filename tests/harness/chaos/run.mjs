@@ -11,6 +11,7 @@ import { nodeFaults } from './faults.mjs';
 import { filters } from './features/filters.mjs';
 import { features as allFeatures } from './features/index.mjs';
 import { checkCoverage, orderCoverage } from './order_coverage.mjs';
+import { postgresFaults } from './postgres_faults.mjs';
 import { recover } from './processes.mjs';
 import { redisClusterFaults } from './redis_cluster_faults.mjs';
 import { storageFaults } from './storage_faults.mjs';
@@ -27,7 +28,8 @@ const world = new World(features.includes(filters) ? useProbe(new Stage()) : new
 function inject({ kind, node: index, ms }) {
   const node = index === undefined ? undefined : world.node(index);
   world.timeline.faults.push({ kind, node: node?.name, ms, from: now() });
-  return { ...nodeFaults, ...storageFaults, ...redisClusterFaults }[kind](world, { node, ms });
+  const ofTransport = plan.transport === 'postgres' ? postgresFaults : redisClusterFaults;
+  return { ...nodeFaults, ...storageFaults, ...ofTransport }[kind](world, { node, ms });
 }
 
 async function injectGroup(group) {

@@ -52,6 +52,13 @@ const table = {
       ],
     ],
   },
+  'postgres-promotion': {
+    title: 'a PostgreSQL crash loses no write, and readers receive a gap after a promotion behind PgBouncer',
+    transport: 'postgres',
+    pooled: true,
+    config: smallHistory,
+    groups: [[{ kind: 'killStorage', ms: 500 }], [{ kind: 'failover', ms: 1500 }]],
+  },
   'values-fill-redis': {
     title: 'accepted values survive a full Redis and a restarting node',
     transport: 'redis',

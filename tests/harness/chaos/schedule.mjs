@@ -12,12 +12,13 @@ import { firstWithValues, selectedReleases } from '../released.mjs';
  *
  * @typedef {object} Plan Features can read further properties, which adjust their workload.
  * @property {string} name
- * @property {'relay' | 'disk' | 'redis' | 'nats'} transport
+ * @property {'relay' | 'disk' | 'redis' | 'nats' | 'postgres'} transport
  * @property {Fault[][]} groups The cluster recovers after each group of faults.
  * @property {number} [seed] For the choices of the workload.
  * @property {number} [nodes] The size of the cluster.
  * @property {boolean} [redisCluster] Whether Redis runs in cluster mode.
  * @property {boolean} [batches] Whether the nodes start with `redis.batch`.
+ * @property {boolean} [pooled] Whether the nodes connect to PostgreSQL via PgBouncer.
  * @property {boolean} [kafka] Whether the nodes also read a Kafka topic.
  * @property {boolean} [released] Whether the last node runs an earlier release.
  * @property {boolean} [waitsForPeers] False selects the relay's default, `publish.wait: journal`.
@@ -28,7 +29,7 @@ import { firstWithValues, selectedReleases } from '../released.mjs';
  * @property {boolean} [evicts] Whether `config` lets events be evicted during the run.
  */
 
-export const transports = ['relay', 'disk', 'redis', 'nats', 'redis-cluster', 'redis-batch'];
+export const transports = ['relay', 'disk', 'redis', 'nats', 'redis-cluster', 'redis-batch', 'postgres'];
 
 /** The release in mixed clusters: the latest one or, with SSE_RELEASES=all, 0.2.0. */
 export const release = selectedReleases.find((one) => one.supports('values'));
@@ -46,6 +47,7 @@ const kindsByTransport = {
   disk: [...ofNode, 'kill', 'fullStorage', 'restore'],
   redis: [...ofCluster, ...ofServer, 'failover', 'returningMaster', 'deleteSavedValues'],
   nats: [...ofCluster, ...ofServer],
+  postgres: [...ofCluster, ...ofServer, 'killStorage', 'restartStorage', 'returningMaster', 'deleteSavedValues'],
   'redis-batch': [...ofCluster, ...ofServer, 'failover', 'failover', 'failover', 'returningMaster'],
   'redis-cluster': [...ofCluster, 'killAll', ...ofRedisCluster, ...ofRedisCluster, ...ofRedisCluster],
 };
@@ -65,7 +67,7 @@ function randomPair(random, kinds, nodes) {
     if (kind === 'rollingUpgrade' || kind === 'deleteSavedValues') return { kind };
     if (ofRedisCluster.includes(kind)) return { kind, ms };
     if (procedures.includes(kind)) return { kind, ms: Math.min(ms, 4000) };
-    return ofServer.includes(kind) ? { kind, ms } : { kind, node, ms };
+    return ofServer.includes(kind) || kind === 'restartStorage' ? { kind, ms } : { kind, node, ms };
   };
   const first = randomFault(kinds);
   const second = randomFault(kinds.filter((kind) => !procedures.includes(kind)));
@@ -79,6 +81,7 @@ function randomPair(random, kinds, nodes) {
  * @returns {Plan}
  */
 export function planOf(transport, seed, released = false) {
+  if (released && transport === 'postgres' && !release.has('transport-postgres')) return planOf(transport, seed);
   const random = randomOf(seed + transports.indexOf(transport) * 0x1000_0000);
   const kinds = kindsByTransport[transport].filter((kind) => !released || !notWithRelease.includes(kind));
   const groups = [0, 1].map(() => randomPair(random, kinds, transport === 'disk' ? 1 : 3));
@@ -88,6 +91,11 @@ export function planOf(transport, seed, released = false) {
   const kafka = !released && seed % 2 === 0;
   const name = `${transport}:${seed}${released ? ':released' : ''}`;
   const plan = { name, transport, seed, released, groups, waitsForPeers, kafka, ...history };
+  if (transport === 'postgres') {
+    // Every seed has a promotion. It comes last, because the checks accept more gaps after the first loss.
+    groups.push([{ kind: 'failover', ms: pick(random, [300, 1500, 4000]) }]);
+    return { ...plan, pooled: random() < 0.7 };
+  }
   if (transport === 'redis-batch') {
     // 0.2.0 cannot read batches, so such a cluster is upgraded first.
     const switches = (released && isReleaseOld) || random() < 0.3;
@@ -127,6 +135,7 @@ export function defaultsPlanOf(transport, seed) {
   if (random() < 0.5) groups.reverse();
   const variants = {
     relay: { gossip: seed % 2 === 1 },
+    postgres: { pooled: seed % 2 === 1 },
     'redis-cluster': { transport: 'redis', redisCluster: true },
     'redis-batch': { transport: 'redis', config: { redis: { batch: true } } },
   };
@@ -136,7 +145,7 @@ export function defaultsPlanOf(transport, seed) {
 }
 
 /** For example "pause n1 6s, at 2s kill n2 1.5s | restore 4s, then stop n3 0.3s". */
-export function describe({ groups, config, waitsForPeers, batches, gossip, linkDelayMs }) {
+export function describe({ groups, config, waitsForPeers, batches, pooled, gossip, linkDelayMs }) {
   const describeFault = ({ kind, node, ms, delayMs }, i) => {
     const start = delayMs === undefined ? i > 0 && 'then' : `at ${delayMs / 1000}s`;
     return [start, kind, node !== undefined && `n${node + 1}`, ms && `${ms / 1000}s`].filter(Boolean).join(' ');
@@ -144,5 +153,6 @@ export function describe({ groups, config, waitsForPeers, batches, gossip, linkD
   const faults = groups.map((group) => group.map(describeFault).join(', ')).join(' | ');
   const notes = [config === smallHistory && '(small history)', waitsForPeers === false && '(no wait for peers)'];
   notes.push(batches && '(batches)', gossip && '(gossip)', linkDelayMs && `(${linkDelayMs} ms links)`);
+  notes.push(pooled && '(PgBouncer)');
   return [faults, ...notes].filter(Boolean).join(' ');
 }

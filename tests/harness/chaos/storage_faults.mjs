@@ -12,13 +12,13 @@ import { eventually, now, request } from './world.mjs';
 const storeOf = (world) => world.server?.store ?? world.lab.data;
 const addLoss = (world, from, silent) => world.timeline.losses.push({ from, until: now(), silent });
 
-function replaceFiles(store, copy) {
+export function replaceFiles(store, copy) {
   for (const name of readdirSync(store)) rmSync(join(store, name), { recursive: true });
   if (copy) cpSync(copy, store, { recursive: true });
 }
 
 /** Returns a folder with a consistent copy of the storage. */
-async function backUp(world) {
+export async function backUp(world) {
   const copy = folder(world.stage);
   if (world.transport === 'disk') {
     for (const name of ['values.db', 'events.db']) sql(join(storeOf(world), name), `VACUUM INTO '${join(copy, name)}'`);
@@ -203,7 +203,7 @@ const faults = {
   restore,
 };
 
-const inTurn = (inject) => (world, fault) => exclusively(world.lab, () => inject(world, fault));
+export const inTurn = (inject) => (world, fault) => exclusively(world.lab, () => inject(world, fault));
 
 /** Storage faults wait for each other. */
 export const storageFaults = Object.fromEntries(Object.entries(faults).map(([kind, inject]) => [kind, inTurn(inject)]));

@@ -18,8 +18,9 @@ export const now = () => Math.round(performance.now());
  * @property {boolean} [defaults] Whether this is the default-settings profile, in which nothing may be lost.
  * @property {boolean} evicts Whether retention is so short that events are evicted during the run.
  * @property {{ kind: string, node?: string, from: number, until?: number }[]} faults `until` includes the recovery.
- * @property {{ from: number, until: number, silent: boolean }[]} losses Periods whose acknowledged writes a fault has
- *   destroyed. `silent` means that no running node knows of the loss.
+ * @property {{ from: number, until: number, silent: boolean, suspected?: boolean }[]} losses Periods whose acknowledged
+ *   writes a fault has destroyed. `silent` means that no running node knows of the loss. `suspected` means that the
+ *   storage reports a loss although it has kept everything: readers may receive a gap, but every write must survive.
  * @property {{ node: string, at: number }[]} exits When nodes were killed or stopped.
  * @property {{ node: string, from: number, until: number, minRequestMs?: number }[]} failedWaits Periods in which brief
  *   waits timed out or were skipped (see brief_waits.mjs).
@@ -37,6 +38,7 @@ const transportConfig = {
   disk: {},
   redis: { redis: { timeout: '3s' } },
   nats: { nats: { timeout: '3s', max_bytes: '24MiB' } },
+  postgres: { postgres: { timeout: '3s' } },
 };
 
 /** Removes the settings that `Lab` and `Node` add for other tests. */
@@ -123,6 +125,7 @@ export class World {
     config.channels = featureConfigs.flatMap(({ channels = [] }) => channels);
     if (plan.waitsForPeers === false) config.publish = { wait: 'journal' };
     const storage = transport === 'redis' ? { servers: 2, standby: true } : { disk: '64m' };
+    if (transport === 'postgres') Object.assign(storage, { disk: '256m', pooled: plan.pooled });
     if (plan.defaults) delete storage.disk;
     if (plan.redisCluster) Object.assign(storage, { servers: 1, redisCluster: true });
     this.lab = new Lab(this.stage, { engine: transport, nodes: plan.nodes, gossip: plan.gossip, config, ...storage });
@@ -146,7 +149,7 @@ export class World {
     for (const node of this.nodes) node.spawn();
   }
 
-  /** The NATS server, or the Redis master. */
+  /** The NATS server, the Redis master or the PostgreSQL primary. */
   get server() {
     return this.lab.servers[0];
   }

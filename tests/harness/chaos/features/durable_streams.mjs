@@ -37,7 +37,7 @@ async function catchUp({ timeline }, node, reader) {
 export const durableStreams = {
   name: 'durable streams',
   config: { protocol: ['durable'] },
-  transports: ['disk', 'nats', 'redis'],
+  transports: ['disk', 'nats', 'redis', 'postgres'],
 
   async start(world) {
     const history = { appends: [], follower: { offset: '-1', content: '' }, nodes: [] };

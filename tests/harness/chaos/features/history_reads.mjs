@@ -16,7 +16,7 @@ async function poll(history, node, query) {
 
 export const historyReads = {
   name: 'history reads',
-  transports: ['disk', 'nats', 'redis'],
+  transports: ['disk', 'nats', 'redis', 'postgres'],
   appliesTo: (plan) => !plan.evicts,
 
   async start(world) {

@@ -1,0 +1,139 @@
+// PostgreSQL loses acknowledged events in a failover or restore. Their IDs are never reused, and clients receive a gap.
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { startCluster } from '../../harness/cluster.mjs';
+import { hasGap, startWithCutOff } from '../../harness/cut_off.mjs';
+import { publish } from '../../harness/http.mjs';
+import { PostgresServer } from '../../harness/postgres_server.mjs';
+import { shown } from '../../harness/runs.mjs';
+import { scenario } from '../../harness/stage.mjs';
+import { transports } from '../../harness/transports.mjs';
+import { until } from '../../harness/wait.mjs';
+
+const { postgres } = transports;
+const test = (name, body) => scenario(`postgres: ${name}`, body, { seconds: 120, skip: postgres.skip });
+const pooled = { serverSettings: { postgres: { pooled: true } } };
+
+const send = (node, data) => publish(node, '/publish/c', { data });
+const resume = (stage, node, lastEventId) => stage.subscribe(node, '/subscribe/c', { lastEventId });
+
+/** A publish can fail with an unknown outcome while the node reconnects, so this uses another channel. */
+const acceptsEvents = (node) =>
+  until('the node accepts events', () => publish(node, '/publish/probe', { data: 0 }).catch(() => false), 30_000);
+
+async function assertReceives(reader, expected) {
+  await until(`the event ${expected.at(-1)}`, () => reader.datas.includes(String(expected.at(-1))), 30_000);
+  assert.deepEqual(shown(reader), expected.map(String));
+}
+
+/** PgBouncer keeps the nodes' connections open, so only the data can show them that the server has changed. */
+async function switchTo({ server, pooler }, replacement) {
+  await pooler.pause();
+  await server.kill();
+  await pooler.moveTo(replacement);
+}
+
+/** Each copies the database, and returns a function that replaces the database with that copy. */
+const recoveries = {
+  async 'a promotion'(stage, storage) {
+    const replica = await storage.server.replica(stage);
+    await replica.catchUpWith(storage.server);
+    await replica.promote();
+    return () => switchTo(storage, replica);
+  },
+  async 'a restored base backup'(stage, storage) {
+    const restored = await PostgresServer.prepare(stage);
+    await storage.server.backUpTo(restored.data);
+    return async () => switchTo(storage, await restored.start());
+  },
+  async 'a restored dump'(stage, storage) {
+    const restored = await PostgresServer.begin(stage);
+    await restored.sql(`CREATE ROLE sse LOGIN;\n${await storage.server.tool('pg_dump', [])}`);
+    return () => switchTo(storage, restored);
+  },
+};
+
+describe('recovery', { concurrency: 2 }, () => {
+  for (const [name, copy] of Object.entries(recoveries)) {
+    test(`after ${name}, a running node sends a gap`, async (stage) => {
+      const { nodes, storage } = await startCluster(stage, postgres, { ...pooled, size: 1 });
+      const [node] = nodes;
+      const stayed = await stage.subscribe(node, '/subscribe/c');
+      const kept = await send(node, 1);
+      const recover = await copy(stage, storage);
+      const lost = await send(node, 2);
+      await stayed.take(2);
+
+      await recover();
+      await until('the gap arrives without a publish', () => hasGap(stayed), 30_000);
+      await acceptsEvents(node);
+      assert.equal(new Set([kept, lost, await send(node, 3), await send(node, 4)]).size, 4);
+      await assertReceives(stayed, [1, 2, 'gap', 3, 4]);
+      await assertReceives(await resume(stage, node, lost), ['gap', 3, 4]);
+    });
+
+    for (const kept of name === 'a promotion' ? [[1], []] : [[1]]) {
+      const log = kept.length === 0 ? ' with an empty log' : '';
+      test(`after ${name}${log}, a node that never saw the lost events sends a gap`, async (stage) => {
+        const { nodes, storage } = await startCluster(stage, postgres, { ...pooled, size: 1 });
+        const [node] = nodes;
+        for (const data of kept) await send(node, data);
+        const recover = await copy(stage, storage);
+        const lost = await send(node, 2);
+        await node.kill();
+
+        await recover();
+        await node.start();
+        assert.equal(new Set([lost, await send(node, 3), await send(node, 4)]).size, 3);
+        await assertReceives(await resume(stage, node, lost), ['gap', 3, 4]);
+        await assertReceives(await resume(stage, node, 'earliest'), [...kept, 'gap', 3, 4]);
+      });
+    }
+  }
+
+  test('a clean restart causes no gap, and a crash causes one for the whole cluster', async (stage) => {
+    const { nodes, server } = await startCluster(stage, postgres, { size: 2 });
+    const readers = await Promise.all(nodes.map((node) => stage.subscribe(node, '/subscribe/c')));
+    const restartAndSend = async (data) => {
+      await server.start();
+      await Promise.all(nodes.map(acceptsEvents));
+      await send(nodes[0], data);
+    };
+    await send(nodes[0], 1);
+    await server.stop();
+    await restartAndSend(2);
+    await server.kill();
+    await restartAndSend(3);
+    for (const reader of readers) await assertReceives(reader, [1, 2, 'gap', 3]);
+  });
+
+  // The hole's number grows with the log's age. After 13 days, it is further ahead than a node accepts in an ID, so
+  // the node treats that ID as unknown: it sends a gap and its history.
+  const expectedByAge = { '1 day': [5, 6], '10 years': ['gap', 1, 2, 'gap', 4, 5, 6] };
+  for (const [age, expected] of Object.entries(expectedByAge)) {
+    test(`clients resume on a node that has not read the hole, in a log that is ${age} old`, async (stage) => {
+      const { nodes, server, storage, proxy } = await startWithCutOff(stage, postgres, pooled);
+      const [current, behind] = nodes;
+      await server.sql(`UPDATE sse_log_meta SET created = created - interval '${age}'`);
+      const stayed = await stage.subscribe(behind, '/subscribe/c');
+      await send(current, 1);
+      await stayed.take(1);
+      proxy.cut();
+      await send(current, 2);
+      const recover = await recoveries['a promotion'](stage, storage);
+      const lost = await send(current, 3);
+      await recover();
+      await acceptsEvents(current);
+      const afterHole = await send(current, 4);
+      await send(current, 5);
+
+      const [fromLost, fromAhead] = await Promise.all([lost, afterHole].map((id) => resume(stage, behind, id)));
+      if (expected[0] === 'gap') await until('the gap', () => hasGap(fromAhead));
+      proxy.restore();
+      await send(current, 6);
+      await assertReceives(stayed, [1, 2, 'gap', 4, 5, 6]);
+      await assertReceives(fromLost, ['gap', 4, 5, 6]);
+      await assertReceives(fromAhead, expected);
+    });
+  }
+});
