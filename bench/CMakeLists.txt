@@ -3,7 +3,8 @@
 # settings.
 set(CMAKE_UNITY_BUILD OFF)
 
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/rows/*.cc)
+file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/rows/*.cc
+     ${CMAKE_CURRENT_SOURCE_DIR}/production/*.cc)
 list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/engine_client.cc)
 foreach(program floor load compare engine)
   list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/${program}.cc)
@@ -16,6 +17,8 @@ target_include_directories(sse_bench PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 find_package(ZLIB REQUIRED)
 find_library(RDKAFKA_LIBRARY rdkafka REQUIRED)
 target_link_libraries(sse_bench PUBLIC nlohmann_json::nlohmann_json OpenSSL::SSL ZLIB::ZLIB ${RDKAFKA_LIBRARY})
+target_include_directories(sse_bench SYSTEM PRIVATE ${NGHTTP2_INCLUDE_DIR})
+target_link_libraries(sse_bench PRIVATE ${NGHTTP2_LIBRARY})
 target_link_libraries(sse-bench-load PRIVATE sse_bench)
 target_link_libraries(sse-bench-compare PRIVATE sse_bench)
 

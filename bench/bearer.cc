@@ -24,9 +24,9 @@ std::string base64url(std::string_view bytes) {
 }
 
 /// `claims` are members of a JSON object, to which `sub` and `exp` are added.
-std::string signedToken(const std::string& type, const std::string& claims) {
+std::string signedToken(const std::string& type, const std::string& claims, const std::string& subject = "bench") {
   const std::string payload =
-      R"({"sub":"bench",)" + claims + R"(,"exp":)" + std::to_string(std::time(nullptr) + kHour) + "}";
+      R"({"sub":")" + subject + R"(",)" + claims + R"(,"exp":)" + std::to_string(std::time(nullptr) + kHour) + "}";
   const std::string text = base64url(R"({"alg":"HS256","typ":")" + type + R"("})") + "." + base64url(payload);
   std::array<unsigned char, EVP_MAX_MD_SIZE> mac{};
   unsigned int size = 0;
@@ -38,6 +38,8 @@ std::string signedToken(const std::string& type, const std::string& claims) {
 }  // namespace
 
 std::string bearerToken() { return signedToken("JWT", R"("sse":{"publish":["*"],"subscribe":["*"]})"); }
+
+std::string userToken(const std::string& user, const std::string& claims) { return signedToken("JWT", claims, user); }
 
 std::string mercureToken() {
   std::string claims = R"("iss":")" + std::string(kMercureIssuer) + R"(","aud":")" + std::string(kMercureAudience);

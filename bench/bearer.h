@@ -14,6 +14,9 @@ inline constexpr std::string_view kMercureAudience = "https://localhost/.well-kn
 /// An HS256 JWT, valid for an hour, that permits publishing and subscribing to all channels of sse-cluster.
 std::string bearerToken();
 
+/// An HS256 JWT for `user`, valid for an hour. `claims` are further members of its JSON payload.
+std::string userToken(const std::string& user, const std::string& claims);
+
 /// An HS256 access token (RFC 9068), valid for an hour, that permits publishing to all topics of a Mercure 1 hub.
 std::string mercureToken();
 

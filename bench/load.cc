@@ -11,6 +11,7 @@
 
 #include "bench/log_tables.h"
 #include "bench/page.h"
+#include "bench/production/targets.h"
 #include "bench/report.h"
 #include "bench/row.h"
 #include "bench/versions.h"
@@ -46,14 +47,15 @@ constexpr const char* kUsage = R"(usage: sse-bench-load [OPTION VALUE ...]
   --servers LIST       any of floor,nchan,ours,hub,mercure,centrifugo,durable,reference,electric,previous
                        (default: all that are available)
   --runs N             number of alternating runs (3)
-  --slow-runs N        number of runs of values, million, tenfold and startup-* (1, or --runs if rows are named)
-  --seconds S          how long a row publishes (2; with --published 0.6, or 1.2 in the rows log-*)
-  --fanout N  --channels N  --idle N  --stuck N  --samples N  --readers N    sizes of the rows
+  --slow-runs N        number of runs of values, million, tenfold, production-tls and startup-*
+                       (1, or --runs if rows are named)
+  --seconds S          how long a row publishes (2; with --published 0.6, but 1.2 in log-* and 2 in production-*)
+  --fanout N  --channels N  --idle N  --stuck N  --samples N  --readers N  --users N    sizes of the rows
   --log-mib N  --startup-log-mib N     size of the event log in the rows log-* (32) and startup-* (1024)
   --quick              small sizes and one run, to test the benchmark itself
   --ours PATH          the sse-cluster executable (default: next to this program)
   --plugins PATH       its plugin directory (default: ../plugins)
-  --previous FOLDER    the build directory of an earlier version, for the rows log-* and startup-*
+  --previous FOLDER    the build directory of an earlier version, for the rows production-*, log-* and startup-*
   --transport NAME     the transport of sse-cluster: relay or disk (relay)
   --redis HOST:PORT    sse-cluster and Centrifugo store their events in this Redis server
   --nginx PATH  --nchan-module PATH
@@ -120,6 +122,8 @@ void apply(Options& options, const std::string& name, const std::string& value) 
     options.sizes.samples = count();
   else if (name == "--readers")
     options.sizes.readers = count();
+  else if (name == "--users")
+    options.sizes.users = count();
   else if (name == "--log-mib")
     options.sizes.log_bytes = count() * kMiB;
   else if (name == "--startup-log-mib")
@@ -207,7 +211,9 @@ bool isSelected(const Row& row, const Options& options) {
 
 Sizes sizesOf(const Row& row, const Options& options) {
   Sizes sizes = options.sizes;
-  if (options.published) sizes.seconds = isLogRow(row.name) ? kPublishedLogSeconds : kPublishedSeconds;
+  if (options.published && !isProductionRow(row.name)) {
+    sizes.seconds = isLogRow(row.name) ? kPublishedLogSeconds : kPublishedSeconds;
+  }
   sizes.seconds = options.seconds.value_or(sizes.seconds);
   return sizes;
 }
@@ -314,7 +320,8 @@ int main(int argc, char** argv) {
     }
   }
   const std::string table = pageParts(records, options.runs, versions) + "<!-- bench:goals -->\n\n" +
-                            goalsTable(records) + "\n" + logTargetsTable(records);
+                            goalsTable(records) + "\n" + logTargetsTable(records) + "\n" +
+                            productionTargetsTable(records);
   if (!options.chart.empty()) std::ofstream(options.chart) << chartOf(records, versions);
   if (options.markdown.empty())
     std::cout << table;

@@ -73,6 +73,7 @@ void LogCluster::restart(const Server& model, uint64_t history_bytes) {
   uses_batches_ = redis_ != nullptr && supportsRedisBatches(model);
   auto flags = storageFlags();
   flags.insert(flags.end(), {"--history.budget", sizeOption(history_bytes)});
+  flags.insert(flags.end(), settings_.flags.begin(), settings_.flags.end());
   while (nodes_.size() < settings_.nodes) nodes_.push_back(model.twin(settings_.kind, flags));
 }
 

@@ -41,9 +41,10 @@ class LogCluster {
     Storage storage;
     uint64_t log_bytes;
     size_t nodes = 1;
-    ServerKind kind = ServerKind::Ours;  ///< or Durable
-    bool has_append_only_file = true;    ///< only for Redis
-    std::string copy_from = {};          ///< a directory written by `saveTo`; empty for a new log
+    ServerKind kind = ServerKind::Ours;   ///< or Durable
+    bool has_append_only_file = true;     ///< only for Redis
+    std::string copy_from = {};           ///< a directory written by `saveTo`; empty for a new log
+    std::vector<std::string> flags = {};  ///< added to the command line of each node
   };
 
   /// Starts nodes of the same build as `model`, with `redis.batch` if the build has it. Throws std::runtime_error.

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "bench/log_tables.h"
+#include "bench/production/targets.h"
 #include "bench/rows/answers.h"
 
 namespace sse::bench {
@@ -31,6 +32,7 @@ struct Table {
   const char* name;
   std::vector<Column> columns;
   std::vector<Line> lines;
+  std::string_view corner = {};  // the heading of the first column
 };
 
 constexpr const char* kNatsPrefix = "nats_";
@@ -44,7 +46,7 @@ const Line kLatency{{"latency", "p99_us"}, "Delivery latency, p99 (µs)"};
 const Line kAppends{{"durable", "many_cpu_us_per_publish"}, "CPU per append, 64 streams (µs)"};
 
 const std::vector<Table> kTables{
-    {"headline", kBrokers, {kFanOut, kPublishes, kIdle, kLatency}},
+    {"headline", kBrokers, {kFanOut, kPublishes, kIdle, kLatency}, "Anonymous clients, plain HTTP/1.1"},
     {"brokers",
      {kBrokers[0], {Hub, "sse-cluster as a Mercure hub"}, kBrokers[1], kBrokers[2], kBrokers[3]},
      {kFanOut,
@@ -96,6 +98,47 @@ const std::vector<Table> kTables{
       {{"relay", "added_p50_us"}, "Relay: added delivery latency, p50 (µs)"}}},
 };
 
+const std::vector<Column> kProductionBrokers{kBrokers[0], kBrokers[1], kBrokers[3]};
+constexpr const char* kUserMemory = "Memory per user, excluding the kernel (bytes)";
+constexpr const char* kConnectCpu = "CPU per new connection (µs)";
+constexpr const char* kBroadcastCpu = "CPU per delivery of a broadcast (µs)";
+constexpr const char* kPrivateMedian = "Latency of a private event, p50 (µs)";
+constexpr const char* kPrivateTail = "Latency of a private event, p99 (µs)";
+
+std::vector<Line> productionLines(const char* row) {
+  return {{{row, "bytes"}, kUserMemory},
+          {{row, "churn_bytes"}, "Memory per user after all have reconnected (bytes)"},
+          {{row, "connect_us"}, kConnectCpu},
+          {{row, "broadcast_us"}, kBroadcastCpu},
+          {{row, "private_us"}, "CPU per private event, published and delivered (µs)"},
+          {{row, "private_p50_us"}, kPrivateMedian},
+          {{row, "private_p99_us"}, kPrivateTail}};
+}
+
+const Table kProductionHeadline{"production-headline",
+                                kProductionBrokers,
+                                {{{"production-tls", "bytes"}, kUserMemory},
+                                 {{"production-tls", "connect_us"}, kConnectCpu},
+                                 {{"production-tls", "broadcast_us"}, kBroadcastCpu},
+                                 {{"production-tls", "private_p50_us"}, kPrivateMedian}},
+                                "Signed-in users, TLS and HTTP/2"};
+
+/// Each of these tables has the name of the benchmark row that it shows.
+const std::vector<Table> kProductionTables{
+    {"production-tls", kProductionBrokers, productionLines("production-tls"), "TLS and HTTP/2"},
+    {"production-plain", kProductionBrokers, productionLines("production-plain"), "Plain HTTP/1.1"},
+    {"production-redis",
+     {kBrokers[0]},
+     {{{"production-redis", "redis_us"}, "Redis CPU per private event (µs)"},
+      {{"production-redis", "private_us"}, "CPU of all nodes per private event (µs)"},
+      {{"production-redis", "private_p50_us"}, kPrivateMedian},
+      {{"production-redis", "private_p99_us"}, kPrivateTail},
+      {{"production-redis", "deploy_ms"}, "Deploy: time until all users have caught up (ms)"},
+      {{"production-redis", "deploy_p50_us"}, "Deploy: latency for users who were already there, p50 (µs)"},
+      {{"production-redis", "deploy_p99_us"}, "Deploy: latency for users who were already there, p99 (µs)"}},
+     "Three nodes with `redis.batch`"},
+};
+
 std::string partOf(const std::string& name, const std::string& text) {
   return text.empty() ? "" : "<!-- bench:" + name + " -->\n\n" + text + "\n";
 }
@@ -120,7 +163,7 @@ std::string textOf(const Table& table, const std::vector<Record>& records, const
     for (const auto& column : table.columns) body.append(" | ").append(show(cellOf(records, line, column)));
     body += " |\n";
   }
-  std::string head = "| |";
+  std::string head = table.corner.empty() ? "| |" : "| " + std::string(table.corner) + " |";
   std::string rule = "| --- |";
   for (const auto& column : table.columns) {
     head.append(" ").append(headingOf(column, versions)).append(" |");
@@ -161,7 +204,7 @@ std::string hardwareText() {
 }
 
 std::string machineText(const std::vector<Record>& records, size_t runs, const Versions& versions) {
-  if (std::ranges::all_of(records, isLogRow, &Record::row)) return {};
+  if (std::ranges::all_of(records, hasOwnTables, &Record::row)) return {};
   double wrong = 0;
   for (const auto server : {Ours, Hub, Durable}) wrong += wrongOf(records, server).value_or(0);
   return hardwareText() + " Results are medians of " + std::to_string(runs) + " runs.\nEvents that sse-cluster " +
@@ -174,18 +217,35 @@ std::string withCaption(const std::string& table, const std::string& caption) {
   return table.empty() ? "" : table + "\n" + caption + "\n";
 }
 
+std::string productionParts(const std::vector<Record>& records, const Versions& versions) {
+  std::string text = partOf(kProductionHeadline.name, textOf(kProductionHeadline, records, versions));
+  for (const Table& table : kProductionTables) {
+    const auto runs = std::ranges::count_if(
+        records, [&](const Record& record) { return record.row == table.name && record.server == Ours; });
+    std::string caption = hardwareText();
+    if (medianOf(records, {table.name, "redis_us"}, Ours)) caption += " Storage server: Redis " + versions.redis + ".";
+    caption += runs == 1 ? " One run" : " Medians of " + std::to_string(runs) + " runs";
+    caption += " with " + show(medianOf(records, {table.name, "users"}, Ours)) + " users.";
+    text += partOf(table.name, withCaption(textOf(table, records, versions), caption));
+  }
+  return text;
+}
+
 }  // namespace
+
+bool hasOwnTables(const std::string& row) { return isLogRow(row) || isProductionRow(row); }
 
 bool isPublishedRow(const std::string& row) {
   const auto shows_row = [&](const Table& table) {
     return std::ranges::any_of(table.lines, [&](const Line& line) { return line.figure.row == row; });
   };
-  return row == "answers" || isLogRow(row) || std::ranges::any_of(kTables, shows_row);
+  return row == "answers" || hasOwnTables(row) || std::ranges::any_of(kTables, shows_row);
 }
 
 std::string pageParts(const std::vector<Record>& records, size_t runs, const Versions& versions) {
   std::string text = partOf("machine", machineText(records, runs, versions));
   for (const auto& table : kTables) text += partOf(table.name, textOf(table, records, versions));
+  text += productionParts(records, versions);
   const std::string storage = "Storage servers: Redis " + versions.redis + " and NATS " + versions.nats + ".";
   text += partOf("answers", withCaption(answersTable(records), storage));
   const std::string log_setup = hardwareText() + " Storage server: Redis " + versions.redis + ".";

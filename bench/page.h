@@ -11,6 +11,9 @@ namespace sse::bench {
 /// Whether the results of this row appear in a published table.
 bool isPublishedRow(const std::string& row);
 
+/// Whether the row has its own tables of results and targets, which can be updated without running all other rows.
+bool hasOwnTables(const std::string& row);
+
 /// Returns Markdown sections, each preceded by a line `<!-- bench:NAME -->`. Omits what was not measured.
 std::string pageParts(const std::vector<Record>& records, size_t runs, const Versions& versions);
 

@@ -37,7 +37,7 @@ std::vector<std::string> mercureCommand(const std::string& program, const std::s
 }
 
 std::vector<std::string> centrifugoCommand(const std::string& program, const std::string& folder, uint16_t port,
-                                           const std::string& redis) {
+                                           const CentrifugoConfig& settings) {
   const std::string file = folder + "/centrifugo.json";
   nlohmann::json config = {
       {"http_server", {{"address", "127.0.0.1"}, {"port", port}}},
@@ -48,7 +48,17 @@ std::vector<std::string> centrifugoCommand(const std::string& program, const std
       {"client", {{"insecure", true}}},
       {"uni_sse", {{"enabled", true}}},
   };
-  if (!redis.empty()) config["engine"] = {{"type", "redis"}, {"redis", {{"address", "redis://" + redis}}}};
+  if (!settings.redis.empty()) {
+    config["engine"] = {{"type", "redis"}, {"redis", {{"address", "redis://" + settings.redis}}}};
+  }
+  if (settings.is_production) {
+    config["http_api"] = {{"key", kJwtSecret}};
+    config["client"] = {{"token", {{"hmac_secret_key", kJwtSecret}}}, {"ping_interval", "1h"}};
+  }
+  if (settings.has_tls) {
+    config["http_server"]["tls"] = {
+        {"enabled", true}, {"cert_pem", folder + "/tls.pem"}, {"key_pem", folder + "/tls.key"}};
+  }
   std::ofstream(file) << config.dump(2);
   return withOneThread({program, "--config", file});
 }

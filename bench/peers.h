@@ -11,10 +11,15 @@ namespace sse::bench {
 std::vector<std::string> mercureCommand(const std::string& program, const std::string& folder, uint16_t port,
                                         bool stored);
 
-/// Configures Centrifugo 6 and returns its command line. Clients use unidirectional SSE, and the HTTP API requires no
-/// key. `redis` is the HOST:PORT of the Redis server to use as its engine, or empty.
+struct CentrifugoConfig {
+  std::string redis;           ///< HOST:PORT of the Redis server to use as its engine, or empty
+  bool is_production = false;  ///< clients need a JWT, the HTTP API needs a key, and pings are rare
+  bool has_tls = false;        ///< uses tls.pem and tls.key in the server's folder
+};
+
+/// Configures Centrifugo 6 and returns its command line. Clients use unidirectional SSE.
 std::vector<std::string> centrifugoCommand(const std::string& program, const std::string& folder, uint16_t port,
-                                           const std::string& redis);
+                                           const CentrifugoConfig& settings);
 
 /// Configures @durable-streams/server, which npm has installed in the folder `installed`, and returns its command line.
 /// It keeps streams in memory or, with `stored`, in files that it syncs before responding.

@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "bench/log_tables.h"
+#include "bench/page.h"
 
 namespace sse::bench {
 
@@ -207,7 +207,7 @@ std::string toJsonLine(const Record& record) {
 }
 
 std::string goalsTable(const std::vector<Record>& records) {
-  if (std::ranges::all_of(records, isLogRow, &Record::row)) return {};
+  if (std::ranges::all_of(records, hasOwnTables, &Record::row)) return {};
   std::string text =
       "| Measurement | Floor | Nchan | sse-cluster | Nchan / floor | sse-cluster / floor | sse-cluster / Nchan | "
       "Target | Result |\n";

@@ -19,7 +19,7 @@ namespace {
 
 constexpr int kStartSeconds = 300;  // a node may have to migrate a large event log
 
-std::string nginxConfig(const std::string& folder, uint16_t port, const std::string& module) {
+std::string nginxConfig(const std::string& folder, uint16_t port, const std::string& module, bool has_tls) {
   std::string text = "load_module " + module + ";\ndaemon off;\nworker_processes 1;\nworker_rlimit_nofile 20000;\n";
   if (geteuid() == 0) text += "user root;\n";
   text += "pid " + folder + "/nginx.pid;\nerror_log stderr error;\n";
@@ -29,6 +29,7 @@ std::string nginxConfig(const std::string& folder, uint16_t port, const std::str
     text += std::string("  ") + kind + "_temp_path " + folder + "/" + kind + ";\n";
   }
   text += R"(  tcp_nodelay on;
+  keepalive_timeout 1h;
   keepalive_requests 1000000000;
   nchan_shared_memory_size 2048M;
   nchan_message_buffer_length 1000;
@@ -36,7 +37,8 @@ std::string nginxConfig(const std::string& folder, uint16_t port, const std::str
   nchan_store_messages on;
   server {
 )";
-  text += "    listen 127.0.0.1:" + std::to_string(port) + " backlog=4096;\n";
+  text += "    listen 127.0.0.1:" + std::to_string(port) + (has_tls ? " ssl http2" : "") + " backlog=4096;\n";
+  if (has_tls) text += "    ssl_protocols TLSv1.3;\n    ssl_certificate tls.pem;\n    ssl_certificate_key tls.key;\n";
   text += R"(    location = /readyz { return 200; }
     location = /version { return 200 "nchan $nchan_version"; }
     location ~ ^/subscribe/(.+)$ {
@@ -45,6 +47,11 @@ std::string nginxConfig(const std::string& folder, uint16_t port, const std::str
       nchan_channel_id $1;
     }
     location ~ ^/publish/(.+)$ { nchan_publisher; nchan_channel_id $1; client_body_buffer_size 64k; }
+    location ~ ^/user/(.+)$ {
+      nchan_subscriber eventsource;
+      nchan_subscriber_first_message newest;
+      nchan_channel_id $1 all;
+    }
   }
 }
 )";
@@ -80,11 +87,12 @@ void makeCertificate(const std::string& certificate, const std::string& key) {
   if (std::system(command.c_str()) != 0) throw std::runtime_error("tls: openssl failed to create a certificate");
 }
 
-bool answers(ServerKind kind, uint16_t port) {
+bool answers(ServerKind kind, uint16_t port, bool port_has_tls) {
   const bool paths_are_streams = kind == ServerKind::Reference || kind == ServerKind::Electric;
   try {
-    return askOnce(port, "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n", 1)
-        .starts_with(paths_are_streams ? "HTTP/1.1 404" : "HTTP/1.1 200");
+    const std::string response = askOnce(port, "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n", 1);
+    if (port_has_tls) return response.starts_with("HTTP/1.");  // an error that says to use TLS
+    return response.starts_with(paths_are_streams ? "HTTP/1.1 404" : "HTTP/1.1 200");
   } catch (const std::system_error&) {
     return false;
   }
@@ -96,6 +104,11 @@ std::string makeFolder() {
   std::string folder = (std::filesystem::temp_directory_path() / "sse-bench-XXXXXX").string();
   if (mkdtemp(folder.data()) == nullptr) throw std::system_error(errno, std::generic_category(), "mkdtemp " + folder);
   return folder;
+}
+
+std::vector<std::string> productionFlags() {
+  // Heartbeats would be sent during the turns of other servers. The backend's spare connections must stay open.
+  return {"--auth", "jwt", "--jwt.secret", std::string(kJwtSecret), "--stream.heartbeat=1h", "--limits.idle_time=1h"};
 }
 
 bool Programs::has(ServerKind kind) const {
@@ -125,7 +138,7 @@ Server::Server(ServerKind kind, const Programs& programs, int cpu, Neighbours ne
       gossip_port_(freePort()),
       front_(front),
       flags_(std::move(flags)),
-      health_port_(front == Front::Tls ? freePort() : port_),
+      health_port_(hasTls() && isSseCluster(kind) ? freePort() : port_),
       folder_(makeFolder()) {
   if (kind == ServerKind::Previous) {
     programs_.ours = programs_.previous + "/bin/sse-cluster";
@@ -184,6 +197,11 @@ std::unique_ptr<Server> Server::telling() const {
   return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), Front::Present));
 }
 
+std::unique_ptr<Server> Server::production(bool has_tls) const {
+  const Front front = has_tls ? Front::ProductionTls : Front::Production;
+  return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), front, productionFlags()));
+}
+
 std::vector<std::string> Server::ourCommand() const {
   std::ofstream(path("config.json")) << ourConfig(port_, gossip_port_, programs_.plugins, neighbours_);
   std::vector<std::string> command = {programs_.ours, "start", "--config", path("config.json")};
@@ -203,8 +221,7 @@ std::vector<std::string> Server::ourCommand() const {
     command.insert(command.end(), {"--transport", transport, "--" + transport + ".servers", programs_.engine});
   }
   if (front_ == Front::Present) more = {"--presence.channels", "*"};
-  if (front_ == Front::Tls) {
-    makeCertificate(path("tls.pem"), path("tls.key"));
+  if (hasTls()) {
     more = {"--tls.certificate", path("tls.pem"), "--tls.key",
             path("tls.key"),     "--admin.port",  std::to_string(health_port_)};
   }
@@ -214,17 +231,22 @@ std::vector<std::string> Server::ourCommand() const {
 }
 
 std::vector<std::string> Server::prepare() const {
+  if (hasTls()) makeCertificate(path("tls.pem"), path("tls.key"));
   switch (kind_) {
     case ServerKind::Floor: return {programs_.floor, std::to_string(port_)};
     case ServerKind::Nchan:
-      std::ofstream(path("nginx.conf")) << nginxConfig(folder_, port_, programs_.nchan_module);
+      std::ofstream(path("nginx.conf")) << nginxConfig(folder_, port_, programs_.nchan_module, hasTls());
       return {programs_.nginx, "-p", folder_, "-e", "stderr", "-c", path("nginx.conf")};
     case ServerKind::Ours:
     case ServerKind::Durable:
     case ServerKind::Previous:
     case ServerKind::Hub: return ourCommand();
     case ServerKind::Mercure: return mercureCommand(programs_.mercure, folder_, port_, front_ == Front::Stored);
-    case ServerKind::Centrifugo: return centrifugoCommand(programs_.centrifugo, folder_, port_, programs_.engine);
+    case ServerKind::Centrifugo:
+      return centrifugoCommand(programs_.centrifugo, folder_, port_,
+                               {.redis = programs_.engine,
+                                .is_production = front_ == Front::Production || front_ == Front::ProductionTls,
+                                .has_tls = hasTls()});
     case ServerKind::Reference: return referenceCommand(programs_.reference, folder_, port_, front_ == Front::Stored);
     case ServerKind::Electric: return electricCommand(programs_.electric, folder_, port_, front_ == Front::Stored);
   }
@@ -233,7 +255,7 @@ std::vector<std::string> Server::prepare() const {
 
 void Server::awaitAnswer() {
   const int64_t limit = nowNs() + int64_t{kStartSeconds} * 1'000'000'000;
-  while (!answers(kind_, health_port_)) {
+  while (!answers(kind_, health_port_, hasTls() && health_port_ == port_)) {
     if (!process_->alive() || nowNs() > limit) {
       throw std::runtime_error(std::string(nameOf(kind_)) + ": did not become ready; its output:\n" + output());
     }

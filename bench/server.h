@@ -41,7 +41,11 @@ struct Neighbours {
 
 /// What a node of ours asks of its clients: nothing, TLS, or a token signed with kJwtSecret. Or a server that keeps its
 /// events in a file, and answers a publish when the event is there. Or a node of ours that tells who reads a channel.
-enum class Front : uint8_t { Plain, Tls, Jwt, Stored, Present };
+/// The last two configure sse-cluster, Nchan or Centrifugo for the rows production-*.
+enum class Front : uint8_t { Plain, Tls, Jwt, Stored, Present, Production, ProductionTls };
+
+/// The flags of a node in the rows production-*.
+std::vector<std::string> productionFlags();
 
 /// A server under test with a folder for its files, both gone with this object. It listens on a free port of 127.0.0.1,
 /// has one thread that serves connections, and logs no request.
@@ -74,6 +78,9 @@ class Server {
   /// Another node of ours on the same CPU that tells who reads a channel.
   std::unique_ptr<Server> telling() const;
 
+  /// Another server of the same kind on the same CPU, configured for the rows production-*.
+  std::unique_ptr<Server> production(bool has_tls) const;
+
   ServerKind kind() const { return kind_; }
   const Programs& programs() const { return programs_; }
   /// The time from starting the process until it was ready.
@@ -94,6 +101,7 @@ class Server {
   std::vector<std::string> prepare() const;
   std::vector<std::string> ourCommand() const;
   std::string path(const char* name) const { return folder_ + "/" + name; }
+  bool hasTls() const { return front_ == Front::Tls || front_ == Front::ProductionTls; }
   void awaitAnswer();
 
   ServerKind kind_;

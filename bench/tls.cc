@@ -10,6 +10,8 @@ namespace sse::bench {
 Tls::Tls() : context_(SSL_CTX_new(TLS_client_method())) {
   if (context_ == nullptr) throw std::runtime_error("tls: no context");
   SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION);
+  // The default depends on the system, and a handshake with P-384 costs several times as much.
+  SSL_CTX_set1_groups_list(context_, "X25519");
   SSL_CTX_set_mode(context_,
                    SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
 }
@@ -25,6 +27,24 @@ ssl_st* Tls::dial(int fd) const {
   }
   SSL_free(session);
   throw std::runtime_error("tls: the handshake failed");
+}
+
+ssl_st* Tls::prepareHttp2(int fd) const {
+  constexpr unsigned char kProtocols[] = {2, 'h', '2'};
+  SSL* session = SSL_new(context_);
+  if (session == nullptr) throw std::runtime_error("tls: no session");
+  fcntl(fd, F_SETFL, O_NONBLOCK);
+  SSL_set_fd(session, fd);
+  SSL_set_read_ahead(session, 1);
+  SSL_set_alpn_protos(session, kProtocols, sizeof kProtocols);
+  return session;
+}
+
+bool Tls::handshake(ssl_st* session) {
+  const int result = SSL_connect(session);
+  if (result == 1) return true;
+  if (SSL_get_error(session, result) != SSL_ERROR_WANT_READ) throw std::runtime_error("tls: the handshake failed");
+  return false;
 }
 
 void Tls::free(ssl_st* session) { SSL_free(session); }

@@ -18,6 +18,10 @@ class Tls {
   /// Shakes hands on a blocking socket, which stays the caller's and does not block from then on; to be given to
   /// `free`. Throws std::runtime_error.
   ssl_st* dial(int fd) const;
+  /// Like `dial`, but offers only HTTP/2, and leaves the handshake to `handshake`.
+  ssl_st* prepareHttp2(int fd) const;
+  /// Continues the handshake without blocking, and returns whether it is complete. Throws std::runtime_error.
+  static bool handshake(ssl_st* session);
   static void free(ssl_st* session);
 
   /// As `recv`: -1 with EAGAIN for nothing.
