@@ -276,7 +276,7 @@ export const rows = [
     ],
   },
   {
-    title: 'History on disk, in NATS or in Redis',
+    title: 'Event log',
     panels: [
       ['Pending publishes', 'short', 'Publishes that are waiting to be stored.', [['sse_log_waiting@', node]]],
       [

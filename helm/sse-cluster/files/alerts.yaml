@@ -215,7 +215,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot store events"
-          description: Publishers receive 503, while existing streams stay open. The warnings in /status give the reason. Either the disk is full or not writable, or the NATS or Redis servers are unreachable, slow or out of space.
+          description: Publishers receive 503, while existing streams stay open. The warnings in /status give the reason. Either the disk is full or not writable, or the storage servers are unreachable, slow or out of space.
           runbook: docs/log-lines.md#start-and-stop
       - alert: SseClusterRedisAway
         expr: sse_redis_up == 0
@@ -232,7 +232,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot use its event log"
-          description: Publishes on this node fail with 503, while existing streams stay open. disk-failed, nats-lost or redis-away in /status gives the reason. Check that the disk or the storage servers are reachable and have free space. Do not restart the node, because it will not become ready until the storage is back.
+          description: Publishes on this node fail with 503, while existing streams stay open. disk-failed, postgres-log-away, nats-lost or redis-away in /status gives the reason. Check that the disk or the storage servers are reachable and have free space. Do not restart the node, because it will not become ready until the storage is back.
           runbook: docs/log-lines.md#storage
       # The second condition covers a loss that a starting node finds before Prometheus first scrapes it.
       - alert: SseClusterValuesIncomplete
@@ -301,7 +301,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Storage responds slowly to {{ $labels.instance }}
-          description: One in ten writes or reads takes more than {{ $value | humanizeDuration }}, which delays publishes and resumes. Check the load on the disk, NATS or Redis, and the network.
+          description: One in ten writes or reads takes more than {{ $value | humanizeDuration }}, which delays publishes and resumes. Check the load on the disk or the storage servers, and the network.
           runbook: docs/watch.md#lag-and-storage-latency
       - alert: SseClusterOlderEventsUnread
         expr: increase(sse_log_pages_failed_total[10m]) > 0
@@ -309,7 +309,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot read older events from storage"
-          description: "{{ $value | humanize }} reads failed in the last 10 minutes. Clients that resume from a position older than the in-memory history are disconnected and retry. Check whether the disk, NATS or Redis is slow."
+          description: "{{ $value | humanize }} reads failed in the last 10 minutes. Clients that resume from a position older than the in-memory history are disconnected and retry. Check whether the disk or the storage server is slow."
           runbook: docs/limits.md#publishing-and-history
       - alert: SseClusterBusDropped
         expr: increase(sse_bus_dropped_total[10m]) > 0

@@ -117,8 +117,8 @@
 {{- end -}}
 {{- end -}}
 {{- with $config.transport -}}
-{{- if not (has . (list "relay" "disk" "nats" "redis")) -}}
-{{- $wrong = append $wrong (printf "config.transport: unknown plugin %q; use relay, disk, nats or redis, or add the plugin to extraPlugins" .) -}}
+{{- if not (has . (list "relay" "disk" "postgres" "nats" "redis")) -}}
+{{- $wrong = append $wrong (printf "config.transport: unknown plugin %q; use relay, disk, postgres, nats or redis, or add the plugin to extraPlugins" .) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -19,8 +19,11 @@
 {{- $wrong = append $wrong "config.presence.hook.secret: would be stored as plain text in a ConfigMap; put it in secret.files and set config.presence.hook.secret_file" -}}
 {{- end -}}
 {{- $address := dict "root" $ "names" (list "POSTGRES_URL" "POSTGRES_URL_FILE") -}}
-{{- if and (has "postgres" (include "sse.list" $config.input | fromJson).list) (not (or $config.postgres (include "sse.byVariable" $address))) -}}
-{{- $wrong = append $wrong "config.input: postgres requires a database URL; put it in secret.files and set config.postgres.url_file" -}}
+{{- $hasUrl := or (dig "postgres" "url" "" $config) (dig "postgres" "url_file" "" $config) (include "sse.byVariable" $address) -}}
+{{- range $kind := list "input" "transport" -}}
+{{- if and (has "postgres" (include "sse.list" (get $config $kind) | fromJson).list) (not $hasUrl) -}}
+{{- $wrong = append $wrong (printf "config.%s: postgres requires a database URL; put it in secret.files and set config.postgres.url_file" $kind) -}}
+{{- end -}}
 {{- end -}}
 {{- range list "nats.password" "nats.token" "nats.credentials" "redis.password" "redis.url" "postgres.url" "kafka.password" "kafka.secret_properties" -}}
 {{- $parts := splitList "." . -}}

@@ -7,10 +7,10 @@
 {{- if has $transport (list "nats" "redis") }}{{ $wrong = (include "sse.wrongEngine" . | fromJson).list }}{{ end -}}
 {{- /* The chart always names other nodes to the relay, also to a single pod. Such a node does not start. */}}
 {{- if and (eq $transport "relay") (has "durable" (include "sse.list" .Values.config.protocol | fromJson).list) -}}
-{{- $wrong = append $wrong "config.protocol: durable requires a persistent transport; set config.transport to nats or redis, or to disk with replicaCount: 1" -}}
+{{- $wrong = append $wrong "config.protocol: durable requires a persistent transport; set config.transport to postgres, nats or redis, or to disk with replicaCount: 1" -}}
 {{- end -}}
 {{- if and .Values.engine.enabled (not (include "sse.hasEngine" .)) -}}
-{{- $wrong = append $wrong (printf "engine.enabled: config.transport: %s does not use an engine; set config.transport to nats or redis, or remove engine.enabled" $transport) -}}
+{{- $wrong = append $wrong (printf "engine.enabled: config.transport: %s has no engine in this chart; set config.transport to nats or redis, or remove engine.enabled" $transport) -}}
 {{- end -}}
 {{- with .Values.persistence -}}
 {{- if and .existingClaim (not (and (include "sse.keepsEvents" $) .enabled)) -}}
@@ -49,6 +49,7 @@
 {{- $name := ternary "sentinels" "servers" (not (empty $sentinels)) -}}
 {{- $options = append $options (printf "%s.%s" $transport (ternary $name "url" (empty (include "sse.hasRedisUrl" .)))) -}}
 {{- end -}}
+{{- if eq $transport "postgres" }}{{ $options = append $options "postgres.url" }}{{ end -}}
 {{- dict "list" $options | toJson -}}
 {{- end -}}
 
@@ -90,7 +91,7 @@
 {{/* What transport disk, which is for one node, cannot go with. */}}
 {{- define "sse.wrongAlone" -}}
 {{- $wrong := list -}}
-{{- $cluster := "or set config.transport to nats or redis, which share events between nodes" -}}
+{{- $cluster := "or set config.transport to postgres, nats or redis, which share events between nodes" -}}
 {{- if .Values.autoscaling.enabled -}}
 {{- $wrong = append $wrong (printf "autoscaling.enabled: config.transport: disk supports only one node; disable autoscaling, %s" $cluster) -}}
 {{- else if gt (int .Values.replicaCount) 1 -}}

@@ -23,7 +23,8 @@
 {{- $configs := dict "before" $before "after" (include "sse.config" . | fromJson) "replaced" $replaced -}}
 {{- if has $is (list "nats" "redis") -}}
 {{- $wrong = (include "sse.unshared" (merge (dict "transport" $is) $configs) | fromJson).list -}}
-{{- else -}}
+{{- else if ne $is "postgres" -}}
+{{- /* With postgres, pods need no links, and the URL of their database is a secret that the chart cannot compare. */}}
 {{- $wrong = concat (include "sse.unfound" $configs | fromJson).list (include "sse.unlinked" $configs | fromJson).list -}}
 {{- end -}}
 {{- end -}}
