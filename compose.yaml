@@ -2,7 +2,8 @@
 #   docker compose up --build
 # At all addresses of this host. Everybody who reaches them may do everything, so set `auth` first:
 #   SSE_ADDRESS=0.0.0.0 docker compose up --build
-# With a history that survives the loss of all nodes, in a volume of NATS or of Redis:
+# With a history that survives the loss of all nodes, in a volume of PostgreSQL, NATS or Redis:
+#   TRANSPORT=postgres docker compose --profile postgres up --build
 #   TRANSPORT=nats docker compose --profile nats up --build
 #   TRANSPORT=redis docker compose --profile redis up --build
 # `docker compose --profile nats down --volumes` deletes it. For use, run several servers: see docs/history.md.
@@ -76,6 +77,7 @@ services:
     volumes:
       - postgres:/var/lib/postgresql/data
       - ./plugins/input/postgres/postgres.sql:/docker-entrypoint-initdb.d/sse-cluster.sql:ro
+      - ./plugins/transport/postgres/postgres-log.sql:/docker-entrypoint-initdb.d/sse-cluster-log.sql:ro
 
   prometheus:
     profiles: [watch]

@@ -69,8 +69,8 @@ set(CPACK_DEBIAN_POSTGRES_PACKAGE_DEPENDS "sse-cluster (= ${SSE_DEB_VERSION})")
 set(CPACK_COMPONENT_POSTGRES_DESCRIPTION
   "Applications publish events over HTTP, and browsers and services subscribe.
 
-This package contains the plugin that publishes events from committed
-PostgreSQL transactions, and the SQL file that sets up the database.")
+This package contains the plugins that store events in PostgreSQL and publish
+events from committed transactions, and the SQL files that set up the database.")
 set(CPACK_DEBIAN_KAFKA_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_KAFKA_PACKAGE_DEPENDS "sse-cluster (= ${SSE_DEB_VERSION})")
 set(CPACK_COMPONENT_KAFKA_DESCRIPTION

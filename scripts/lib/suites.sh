@@ -24,7 +24,7 @@ packages_of() {
     long) echo node e2e java ;;
     releases) echo node e2e helm kubernetes ;;
     helm | kubernetes) echo node helm nats redis "$1" ;;
-    image) echo node helm nats redis image kafka ;;
+    image) echo node helm nats redis postgres image kafka ;;
     checked) echo clang nats redis postgres ;;
     tidy) echo clang tidy node ;;
     tidy-new) echo tidy-new node ;;
@@ -125,10 +125,12 @@ suite_long() {
   node_packages clients/test/runtimes && node_suite test 3 1 clients/test/runtimes/*.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{cluster/gossip,http/framing,streams/client_ids}.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/runs/other_backends.test.mjs
+  SSE_WHOLE=1 node_suite test 1 1 tests/e2e/postgres/postgres_exactly_once.test.mjs
   node_packages clients/test && SSE_WHOLE=1 node_suite test 1 1 clients/test/{fetch,fetch_clients}.test.mjs
   SSE_REDIS_BATCH=1 node_suite test 2 1 tests/e2e/{contract/*,storage/{redis,redis_failover,redis_limits}}.test.mjs
   run_file soak/relay scripts/soak --minutes 0.1 relay
   run_file soak/redis scripts/soak --minutes 0.1 redis
+  run_file soak/postgres scripts/soak --minutes 0.1 postgres
 }
 
 suite_timing() {

@@ -66,6 +66,17 @@ test('compose.yaml has servers with volumes for the transports nats and redis, a
   }
 });
 
+test('compose.yaml sets up its PostgreSQL for the input and the transport', async () => {
+  const env = variables('postgres');
+  assert.deepEqual([env.TRANSPORT, new URL(env.POSTGRES_URL).hostname], ['postgres', 'postgres']);
+  const { code, output } = await run(['check'], { env });
+  assert.equal(code, 0, output);
+  const scripts = compose.services.postgres.volumes
+    .filter((mount) => mount.includes(':/docker-entrypoint-initdb.d/'))
+    .map((mount) => readFileSync(join(root, mount.split(':')[0]), 'utf8'));
+  for (const table of ['sse_events', 'sse_log_meta']) assert.ok(scripts.join().includes(table), table);
+});
+
 test('the profile watch of compose.yaml mounts what exists, and scrapes the nodes', () => {
   const watchers = Object.values(compose.services).filter((service) => service.profiles?.includes('watch'));
   assert.equal(watchers.length, 2);

@@ -25,10 +25,10 @@ export const kafka = () => released(/^sse-cluster-kafka_.*\.deb$/);
 export const postgres = () => released(/^sse-cluster-postgres_.*\.deb$/);
 export const tarball = () => released(new RegExp(`-${machine()}\\.tar\\.gz$`));
 
-/** The names of the plugins whose sources are in this tree: what a release holds. */
+/** The names of the plugins in the main Debian package. Kafka and PostgreSQL have their own packages. */
 export const plugins = ['auth', 'discovery', 'filter', 'protocol', 'transport']
   .flatMap((kind) => readdirSync(join(top, 'plugins', kind), { withFileTypes: true }))
-  .filter((entry) => entry.isDirectory())
+  .filter((entry) => entry.isDirectory() && entry.name !== 'postgres')
   .map((entry) => entry.name)
   .sort();
 

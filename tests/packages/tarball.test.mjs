@@ -14,7 +14,8 @@ packageTest('it runs where nothing is installed but glibc 2.34', async (undo) =>
   assert.match(bare.told(['/lib64/libc.so.6']), /version 2\.34\./);
   const listed = bare.told([program, 'plugins']).split('\n');
   const linked = listed.filter((line) => line.includes(' linked in ')).map((line) => line.split(/\s+/)[1]);
-  assert.deepEqual(linked.sort(), [...plugins, 'kafka', 'postgres'].sort());
+  // PostgreSQL has an input and a transport.
+  assert.deepEqual(linked.sort(), [...plugins, 'kafka', 'postgres', 'postgres'].sort());
   const config = '/opt/sse-cluster/etc/sse-cluster/config.json';
   bare.told([program, 'check', '--config', config]);
   const server = await bare.serve(undo, [program, 'start', '--config', config]);
