@@ -91,7 +91,7 @@ Result<void> Importer::checkFeatures() const {
   const auto& transport = target_.guarantees;
   const auto lacks = [](const std::string& feature) {
     return invalid("the file has " + feature +
-                   ", which this transport does not support; use relay, disk, nats or redis");
+                   ", which this transport does not support; use relay, disk, postgres, nats or redis");
   };
   if (needs.several_channels && !transport.several) return lacks("events for several channels");
   if (needs.restricted && !transport.restricted) return lacks("restricted events");

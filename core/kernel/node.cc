@@ -426,7 +426,7 @@ PluginSet::Problems Node::configurePlugins() {
   }
   if (replica_.journal().values() != nullptr && !parts_.plugins.guarantees().values) {
     problems.push_back("channels: latest: transport " + parts_.values.string("transport") +
-                       " does not support current values; use relay, disk, nats or redis");
+                       " does not support current values; use relay, disk, postgres, nats or redis");
   }
   if (keepChannels(protocols)) {
     if (auto problem = setup::whyNoEdits(parts_.values, parts_.plugins.guarantees()); !problem.empty())
@@ -532,7 +532,7 @@ void Node::notePeers() {
   if (!api_.shared().accepts_edits.exchange(alone) || alone) return;
   log_->write(Level::Error, "protocol-needs-order",
               "another node was discovered, so writes through protocol plugins are rejected; for a cluster, use the "
-              "nats or redis transport",
+              "postgres, nats or redis transport",
               {{"peer", peer->name}, {"address", peer->address}});
 }
 

@@ -20,8 +20,8 @@ namespace sse::api {
 namespace {
 
 constexpr const char* kNotAlone =
-    "transport: this node has discovered another node, but its transport cannot order changes across nodes; use nats "
-    "or redis";
+    "transport: this node has discovered another node, but its transport cannot order changes across nodes; use "
+    "postgres, nats or redis";
 
 /// How long a request must keep losing conflicts before it asks other requests to pause. It waits this long again after
 /// each pause, so that the others can make progress.
