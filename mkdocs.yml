@@ -90,6 +90,7 @@ nav:
       - rotation.md
       - proxies.md
       - history.md
+      - postgres-log.md
       - redis-cluster.md
       - backups.md
       - Kubernetes: kubernetes.md
@@ -135,6 +136,7 @@ nav:
           - protocol/mercure: plugins/protocol/mercure/README.md
           - transport/disk: plugins/transport/disk/README.md
           - transport/nats: plugins/transport/nats/README.md
+          - transport/postgres: plugins/transport/postgres/README.md
           - transport/redis: plugins/transport/redis/README.md
           - transport/relay: plugins/transport/relay/README.md
       - limits.md

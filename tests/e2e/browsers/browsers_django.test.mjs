@@ -5,6 +5,8 @@ import { startExample } from '../../harness/chat_cases.mjs';
 import { browsers } from '../../harness/clients.mjs';
 import { GuideProject } from '../../harness/guide_project.mjs';
 import { call } from '../../harness/http.mjs';
+import { freePort } from '../../harness/node.mjs';
+import { Postgres } from '../../harness/postgres.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { bearer } from '../../harness/tokens.mjs';
 import { until, within } from '../../harness/wait.mjs';
@@ -57,6 +59,17 @@ with transaction.atomic():
     transaction.set_rollback(True)
 Order.objects.update(item="rice")`;
 
+/** Starts the two nodes of the guide's last step, and returns the second. `secret` is a shell command that sets it. */
+async function startPostgresNodes(stage, guide, secret) {
+  const database = await (await Postgres.begin(stage)).database('');
+  const first = guide.code('sql --log').replace(/postgresql:\S+/, database.url);
+  await guide.startSite(`${secret}\n${first}`, `http://127.0.0.1:${guide.node.port}/readyz`);
+  const port = await freePort();
+  const second = guide.code('--node.name second').replace('8081', port);
+  await guide.startSite(`${secret}\nPOSTGRES_URL=${database.url} ${second}`, `http://127.0.0.1:${port}/readyz`);
+  return { port };
+}
+
 scenario(
   'the table of docs/django.md is live for both users, and a notification reaches only its recipient',
   async (stage) => {
@@ -80,7 +93,7 @@ scenario(
     process.kill(-node.child.pid, 'SIGINT');
     await node.exited;
     assert.equal(await ann.order('<i>jam'), 204);
-    await guide.startNode();
+    const restarted = await guide.startNode();
     const [secret] = guide.code('runserver').split('\n');
     const repair = `${secret}\n${guide.code('manage.py sync_orders')}`;
     assert.equal((await guide.shell(repair)).trim(), guide.code('Orders synchronized: 2'));
@@ -90,6 +103,16 @@ scenario(
     await bob.shows('2 <i>jam ann new Ship');
     await guide.shell(`${secret}\npython manage.py shell -c '${rollbackAndBulkUpdate}'\n${repair}`);
     await ann.shows('2 rice ann new Ship Your order of tea has shipped');
+
+    // The open pages keep working after the move to PostgreSQL, and the second node has the same orders.
+    process.kill(-restarted.child.pid, 'SIGINT');
+    await restarted.exited;
+    const second = await startPostgresNodes(stage, guide, secret);
+    await guide.shell(repair);
+    await ann.order('salt');
+    await bob.shows('3 salt ann new Ship 2 rice ann new Ship');
+    const reader = await stage.subscribe(second, '/subscribe/orders/3?latest=true', { headers: bearer(token) });
+    await until('the second node has the order', () => reader.datas.some((data) => data?.includes('salt')));
   },
   options,
 );
