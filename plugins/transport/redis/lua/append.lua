@@ -5,6 +5,7 @@
 --- If Redis is out of memory and only some of the events are stored, each other event has the error text instead.
 ---
 --#include lib/lease.lua
+--#include lib/head.lua
 --#include lib/common.lua
 --#include lib/eviction.lua
 
@@ -22,7 +23,7 @@ local function freesMemory(from)
   elseif kind ~= 'event' or not string.find(ARGV[body], removalStart) or ARGV[body - 5] == 'key' then
     return false
   end
-  return redis.call('HEXISTS', string.sub(log, 1, -4) .. 'values', channel) == 1
+  return redis.call('HEXISTS', keyPrefix .. 'values', channel) == 1
 end
 
 -- Returns the error text if Redis is out of memory and some of the events would free memory. In that case it also runs

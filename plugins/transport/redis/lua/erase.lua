@@ -9,6 +9,7 @@
 --- The script has the flag `allow-oom`, because erasing is how a full server frees memory.
 ---
 --#include lib/lease.lua
+--#include lib/head.lua
 --#include lib/common.lua
 --#include lib/batch.lua
 

@@ -7,12 +7,12 @@
 --- - `drop`, name: deletes a damaged block.
 ---
 --#include lib/lease.lua
+--#include lib/head.lua
 --#include lib/common.lua
---#include lib/eviction.lua
 --#include lib/batch.lua
 
-local operation, blocks = ARGV[3], keyOf('blocks', '')
-if operation == 'list' then return redis.call('ZRANGE', blocks, '0', '-1') end
+local operation, blockNames = ARGV[3], keyOf('blocks', '')
+if operation == 'list' then return redis.call('ZRANGE', blockNames, '0', '-1') end
 if operation == 'read' then
   local reply = {tonumber(redis.call('HGET', head, 'lost'))}
   for i = 4, #ARGV, 3 do
@@ -26,13 +26,14 @@ end
 -- that cannot write would also reject the reads above.
 redis.call('HDEL', head, '')
 if operation == 'drop' then
+--#include lib/eviction.lua
   dropBlock(ARGV[4])
 elseif tonumber(ARGV[5]) > last or redis.call('EXISTS', log) == 0 then
   return 0
 else
   if redis.call('SET', keyOf('block', ARGV[4]), ARGV[6], 'NX') then bytes = bytes + memoryOf(#ARGV[6]) end
   -- Add the block to `blocks` even if it already existed, because that sorted set may have been lost.
-  redis.call('ZADD', blocks, 'NX', ARGV[5], ARGV[4])
+  redis.call('ZADD', blockNames, 'NX', ARGV[5], ARGV[4])
 end
 redis.call('HSET', head, 'bytes', digits(bytes))
 return 1

@@ -4,6 +4,7 @@
 --- first item is the number at which to continue, and a fourth item says how many events are still to be found.
 ---
 --#include lib/lease.lua
+--#include lib/head.lua
 --#include lib/common.lua
 --#include lib/list.lua
 

@@ -5,6 +5,7 @@
 --- if they hold several chunks of a run.
 ---
 --#include lib/lease.lua
+--#include lib/head.lua
 --#include lib/common.lua
 --#include lib/list.lua
 

@@ -10,6 +10,7 @@
 --- Redis::LogStatus describes the result.
 ---
 --#include lib/lease.lua
+--#include lib/head.lua
 --#include lib/common.lua
 --#include lib/eviction.lua
 

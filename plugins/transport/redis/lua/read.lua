@@ -8,6 +8,7 @@
 --- values: the last number, the count of a batch or 0 for one record, and the bytes.
 ---
 --#include lib/lease.lua
+--#include lib/head.lua
 --#include lib/common.lua
 --#include lib/batch.lua
 

@@ -7,7 +7,7 @@
 --- the log could evict them, and nothing would expire by age while they wait.
 ---
 --#include lib/lease.lua
---#include lib/common.lua
+--#include lib/head.lua
 
 if state.tag ~= tag then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
 local values = ARGV[3]

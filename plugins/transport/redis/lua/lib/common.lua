@@ -1,37 +1,14 @@
---- The start of every script that uses the log. `state` has the fields of the hash `head`, which the plugin's README
---- describes.
+--- Functions that read and add the records of the log. They depend on head.lua.
 ---
---- The arguments `format` and `tag` are the newest storage format that the node supports, and the epoch that it
---- follows. A *record* is an entry of the Redis stream `log`, and its *texts* are its alternating field names and
---- values. A channel's *list* is a Redis list of its event numbers. batch.h describes *batches*.
+--- A *record* is an entry of the Redis stream `log`, and its *texts* are its alternating field names and values. A
+--- channel's *list* is a Redis list of its event numbers. batch.h describes *batches*.
 
-local log, head = KEYS[1], KEYS[2]
-local format, tag = tonumber(ARGV[1]), ARGV[2]
-local state = {}
+-- Reads further fields of `head` into `state`.
 local function read(...)
   for i, value in ipairs(redis.call('HMGET', head, ...)) do state[select(i, ...)] = value end
 end
-read('format', 'tag', 'born', 'last', 'bytes', 'batched', 'keys_new', 'keys_old')
-state.tag = state.tag and (string.match(state.tag, '^batches%+(.*)') or string.match(state.tag, '^[^+]*'))
-local last, bytes = tonumber(state.last or 0), tonumber(state.bytes or 0)
-if state.format and tonumber(state.format) > format then return redis.error_reply('NEWER format ' .. state.format) end
-
--- Events with higher numbers are stored in batches. It is nil in a log without batches.
-local boundary = state.batched and tonumber(string.match(state.batched, '^%d+')) or nil
-local keyLifetime = 120000
-
--- Returns the name of an auxiliary key. It includes the log's first epoch, so keys left by an earlier log never match.
-local function keyOf(kind, name) return string.sub(log, 1, -4) .. state.born .. ':' .. kind .. ':' .. name end
-
--- Formats an integer as a command argument. Redis would format it as a float, which costs more than the command.
-local function digits(number) return string.format('%d', number) end
 
 local function batchKey(first) return keyOf('batch', digits(first)) end
-
-local function now()
-  local time = redis.call('TIME')
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
 
 -- Splits a stream ID into the event's number and time.
 local function parts(id)
@@ -46,10 +23,6 @@ local function sizeOf(texts, from, to)
   for i = from, to do size = size + #texts[i] end
   return size
 end
-
--- Estimates the memory of a Redis string of `length` bytes that holds a batch of events or a block of the channel
--- index. It includes the key, and the entry that refers to it in the log's stream or in the sorted set `blocks`.
-local function memoryOf(length) return 160 + length + math.floor(length / 8) end
 
 -- The maximum number of chunks in a *pack*, which is one record that holds several chunks of a run.
 local mostPieces = 256

@@ -2,12 +2,6 @@
 --- `work` in common.lua, which also defines the terms used here. Functions that work in steps return true if there may
 --- be more to remove.
 
-local function keyBytes() return (state.keys_new or 0) + (state.keys_old or 0) end
-
--- Returns how much of the size limit `largest` is left for events. Idempotency keys count toward the limit, but cannot
--- be evicted early. They are charged at most half of the limit, so that they never displace all events.
-local function roomForEvents(largest) return largest - math.min(keyBytes(), largest / 2) end
-
 -- Expires the idempotency keys of batches, which are in the hashes `new` and `old`. When the new one has been in use
 -- for a key's lifetime, all keys in the old one have expired.
 local function rotateKeys()
