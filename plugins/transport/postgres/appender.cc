@@ -97,7 +97,7 @@ void Appender::send() {
   const auto items = std::max(sent_.size(), notice_count);
   if (items == 0) return;
 
-  auto statements = session_.appends().call("sse_log_append", call.arguments(session_.token(), session_.reached()));
+  auto statements = session_.appends().call("append", call.arguments(session_.token(), session_.reached()));
   if (std::ranges::any_of(sent_, &Sent::is_of_input)) {
     if (auto check = fence_.check()) statements.insert(statements.begin(), std::move(*check));
   }

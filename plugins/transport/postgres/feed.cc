@@ -41,8 +41,7 @@ void Feed::read() {
   is_reading_ = true;
   pacer_.started();
   auto& link = session_.feed();
-  link.send({link.call("sse_log_feed",
-                       {session_.token(), numberParameter(session_.reached()), numberParameter(last_notice_)}),
+  link.send({link.call("feed", {session_.token(), numberParameter(session_.reached()), numberParameter(last_notice_)}),
              [this](const Rows& rows) { onResult(ReadResult::of(rows, session_.epoch())); },
              [this](const SqlError& error) { session_.fail(error); }});
 }

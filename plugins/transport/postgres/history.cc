@@ -46,8 +46,8 @@ void History::readPage(const OlderEventsWanted& wanted) {
     host_.bus().publish(OlderEventsRead{ticket, std::move(page.batch), upto, page.lost});
   };
   auto& link = session_.requests();
-  auto call = link.call("sse_log_page", {session_.token(), channelsParameter(wanted), numberParameter(wanted.after),
-                                         numberParameter(wanted.until)});
+  auto call = link.call("page", {session_.token(), channelsParameter(wanted), numberParameter(wanted.after),
+                                 numberParameter(wanted.until)});
   link.send({std::move(call), on_rows, failure(wanted.ticket)});
 }
 
@@ -60,7 +60,7 @@ void History::findEnd(const OlderEventsWanted& wanted, Clock::time_point deadlin
     found_end_(newest);
   };
   auto& link = session_.feed();
-  link.send({link.call("sse_log_check", {session_.token(), numberParameter(0)}), on_rows, failure(wanted.ticket)});
+  link.send({link.call("check", {session_.token(), numberParameter(0)}), on_rows, failure(wanted.ticket)});
 }
 
 /// Searches in steps, so that other requests can run in between.
@@ -74,8 +74,8 @@ void History::findLast(const OlderEventsWanted& wanted, Clock::time_point deadli
     host_.bus().publish(OlderEventsRead{.ticket = rest.ticket, .upto = rest.until});
   };
   auto& link = session_.requests();
-  auto call = link.call("sse_log_last", {session_.token(), channelsParameter(wanted), numberParameter(wanted.until),
-                                         numberParameter(std::min(wanted.last, kMaxLastEvents))});
+  auto call = link.call("last", {session_.token(), channelsParameter(wanted), numberParameter(wanted.until),
+                                 numberParameter(std::min(wanted.last, kMaxLastEvents))});
   link.send({std::move(call), on_rows, failure(wanted.ticket)});
 }
 

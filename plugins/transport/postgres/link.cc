@@ -19,6 +19,8 @@ SqlError withAdvice(SqlError error) {
     error.message += "; run the output of `sse-cluster sql --log` in this database and schema";
   } else if (error.state == "42501") {
     error.message += "; as the owner of the tables, run SELECT sse_log_grant('ROLE') for the node's role";
+  } else if (error.state == "55P03") {
+    error.message += "; look for a blocking session in pg_locks, or for a missing synchronous replica";
   } else if (error.state == "53100") {
     error.message += "; free disk space on the database server, or lower postgres.max_bytes";
   }
@@ -55,8 +57,8 @@ void Link::send(Request request) {
 }
 
 std::vector<Statement> Link::call(std::string_view function, std::vector<Parameter> arguments) const {
-  std::string sql = "SELECT * FROM ";
-  if (!url_.schema().empty()) sql += quoteIdentifier(url_.schema()) + ".";
+  std::string sql = url_.schema().empty() ? "SELECT * FROM sse_log_"
+                                          : "SELECT * FROM " + quoteIdentifier(url_.schema()) + ".sse_log_";
   sql += std::string(function) + "(";
   std::size_t bytes = 0;
   std::size_t count = 0;

@@ -36,7 +36,7 @@ class Link {
   void close();
   void send(Request request);
 
-  /// Returns the statements that call a function of postgres-log.sql. Its result has the alias `result`.
+  /// Returns the statements that call `sse_log_<function>` from postgres-log.sql. Its result has the alias `result`.
   [[nodiscard]] std::vector<Statement> call(std::string_view function, std::vector<Parameter> arguments) const;
   [[nodiscard]] const Url& url() const { return url_; }
   /// See Connection::process. Call it only from Request::done.

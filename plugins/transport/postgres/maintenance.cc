@@ -31,7 +31,7 @@ void Maintenance::run() {
   if (std::exchange(is_running_, true)) return;
   auto& link = session_.requests();
   const auto max_age = Parameter::bigint(values_lag_ ? 0 : config_.max_age.count());
-  link.send({link.call("sse_log_maintain", {session_.token(), max_age, numberParameter(config_.max_bytes)}),
+  link.send({link.call("maintain", {session_.token(), max_age, numberParameter(config_.max_bytes)}),
              [this](const Rows& rows) { onResult(rows); }, [this](const SqlError& error) { onFailed(error); }});
 }
 

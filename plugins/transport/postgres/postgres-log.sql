@@ -8,92 +8,104 @@ DO $install$
 DECLARE
   callers_path text = current_setting('search_path');
   home oid = (SELECT oid FROM pg_namespace WHERE nspname = current_schema());
-  relations_before oid[] = ARRAY(SELECT oid FROM pg_class WHERE relnamespace = home);
-  is_new boolean;
+  relations_before oid[];
   item record;
 BEGIN
   IF home IS NULL THEN
     RAISE 'postgres-log.sql: expected a schema in the search_path; name one with SET search_path';
   END IF;
   PERFORM set_config('search_path', home::regnamespace || ', pg_temp', true);
-  is_new = to_regclass('sse_log_meta') IS NULL;
+  -- Several deployment jobs may run this file at once.
+  PERFORM pg_advisory_xact_lock(hashtext('postgres-log.sql'), home::int);
+  relations_before = ARRAY(SELECT oid FROM pg_class WHERE relnamespace = home);
 
   ---------------------------------------------------------------------------------------------------------------------
   -- Tables
   --
   -- Each has a primary key, which a publication FOR ALL TABLES requires. Vacuum must not truncate them, because its
   -- exclusive lock would stall replicas. Indexes by channel use "number + 0", so that the planner cannot choose to scan
-  -- the primary key for a rare channel.
+  -- the primary key for a rare channel. CREATE INDEX IF NOT EXISTS would block appends even if the index exists.
 
-  IF is_new THEN
-    CREATE TABLE sse_log_meta (
-      one     boolean PRIMARY KEY DEFAULT true CHECK (one),
-      format  int NOT NULL DEFAULT 1,
-      epoch   text NOT NULL DEFAULT left(gen_random_uuid()::text, 8),
-      created timestamptz NOT NULL DEFAULT now()
-    ) WITH (vacuum_truncate = off);
+  CREATE TABLE IF NOT EXISTS sse_log_meta (
+    one     boolean PRIMARY KEY DEFAULT true CHECK (one),
+    format  int NOT NULL DEFAULT 1,
+    epoch   text NOT NULL DEFAULT left(gen_random_uuid()::text, 8),
+    created timestamptz NOT NULL DEFAULT now()
+  ) WITH (vacuum_truncate = off);
 
-    -- One row per event. Numbers are consecutive, except before a hole. The newest row is never deleted.
-    CREATE TABLE sse_log (
-      number        bigint PRIMARY KEY,
-      total         bigint NOT NULL,       -- estimated bytes of this row and all earlier ones
-      at            timestamptz NOT NULL,
-      kind          int NOT NULL,          -- 0 channel, 1 client, 2 broadcast, 3 deletion, 4 close client, 5 hole,
-                                           -- 6 several channels, 7 restricted
-      channel       bytea,                 -- empty for broadcasts and holes; NULL if the event has been erased
-      more_channels bytea[],
-      client        bytea,
-      publisher_id  bytea,
-      key           bytea,                 -- the first 16 bytes of idempotency, if duplicates must be detected
-      idempotency   bytea,                 -- a key and a content hash; if longer than 24 bytes, a run's metadata
-      body          bytea
-    ) WITH (vacuum_truncate = off, autovacuum_vacuum_scale_factor = 0.05, toast.autovacuum_vacuum_scale_factor = 0.05);
+  -- One row per event. Numbers are consecutive, except before a hole. The newest row is never deleted.
+  CREATE TABLE IF NOT EXISTS sse_log (
+    number        bigint PRIMARY KEY,
+    total         bigint NOT NULL,       -- estimated bytes of this row and all earlier ones
+    at            timestamptz NOT NULL,
+    kind          int NOT NULL,          -- 0 channel, 1 client, 2 broadcast, 3 deletion, 4 close client, 5 hole,
+                                         -- 6 several channels, 7 restricted
+    channel       bytea,                 -- empty for broadcasts and holes; NULL if the event has been erased
+    more_channels bytea[],
+    client        bytea,
+    publisher_id  bytea,
+    key           bytea,                 -- the first 16 bytes of idempotency, if duplicates must be detected
+    idempotency   bytea,                 -- a key and a content hash; if longer than 24 bytes, a run's metadata
+    body          bytea
+  ) WITH (vacuum_truncate = off, autovacuum_vacuum_scale_factor = 0.05, toast.autovacuum_vacuum_scale_factor = 0.05);
+  IF to_regclass('sse_log_by_channel') IS NULL THEN
     CREATE INDEX sse_log_by_channel ON sse_log (channel, (number + 0));
+  END IF;
+  IF to_regclass('sse_log_by_key') IS NULL THEN
     CREATE INDEX sse_log_by_key ON sse_log (key) WHERE key IS NOT NULL;
+  END IF;
 
-    -- Indexes sse_log.more_channels.
-    CREATE TABLE sse_log_channels (number bigint, channel bytea, PRIMARY KEY (number, channel))
-    WITH (vacuum_truncate = off);
+  -- Indexes sse_log.more_channels.
+  CREATE TABLE IF NOT EXISTS sse_log_channels (number bigint, channel bytea, PRIMARY KEY (number, channel))
+  WITH (vacuum_truncate = off);
+  IF to_regclass('sse_log_channels_by_channel') IS NULL THEN
     CREATE INDEX sse_log_channels_by_channel ON sse_log_channels (channel, (number + 0));
+  END IF;
 
+  IF to_regclass('sse_log_index') IS NULL THEN
     CREATE VIEW sse_log_index AS
     SELECT channel, number + 0 AS number FROM sse_log UNION ALL SELECT channel, number + 0 FROM sse_log_channels;
+  END IF;
 
-    -- Deletions whose earlier events are hidden, but so far erased only up to the number "erased".
-    CREATE TABLE sse_log_deletions (
-      number  bigint PRIMARY KEY,
-      at      timestamptz NOT NULL,
-      channel bytea NOT NULL,
-      erased  bigint NOT NULL DEFAULT 0
-    ) WITH (vacuum_truncate = off);
+  -- Deletions whose earlier events are hidden, but so far erased only up to the number "erased".
+  CREATE TABLE IF NOT EXISTS sse_log_deletions (
+    number  bigint PRIMARY KEY,
+    at      timestamptz NOT NULL,
+    channel bytea NOT NULL,
+    erased  bigint NOT NULL DEFAULT 0
+  ) WITH (vacuum_truncate = off);
+  IF to_regclass('sse_log_deletions_by_channel') IS NULL THEN
     CREATE INDEX sse_log_deletions_by_channel ON sse_log_deletions (channel, (number + 0));
+  END IF;
 
-    -- The newest evicted event. Its number is the key, so that a lookup skips the old row versions that a long
-    -- transaction preserves.
-    CREATE TABLE sse_log_evictions (number bigint PRIMARY KEY, total bigint NOT NULL) WITH (vacuum_truncate = off);
+  -- The newest evicted event. Its number is the key, so that a lookup skips the old row versions that a long
+  -- transaction preserves.
+  CREATE TABLE IF NOT EXISTS sse_log_evictions (number bigint PRIMARY KEY, total bigint NOT NULL)
+  WITH (vacuum_truncate = off);
 
-    -- The saved current values. The row with the empty name holds their state and version.
-    CREATE TABLE sse_log_values (channel bytea PRIMARY KEY, bytes bytea NOT NULL, version uuid)
-    WITH (vacuum_truncate = off);
+  -- The saved current values. The row with the empty name holds their state and version.
+  CREATE TABLE IF NOT EXISTS sse_log_values (channel bytea PRIMARY KEY, bytes bytea NOT NULL, version uuid)
+  WITH (vacuum_truncate = off);
 
-    -- Recent presence updates and lookups between nodes.
-    CREATE UNLOGGED TABLE sse_log_notices (
-      number bigint PRIMARY KEY,
-      at     timestamptz NOT NULL,
-      kind   int NOT NULL,
-      body   bytea NOT NULL
-    ) WITH (vacuum_truncate = off);
+  -- Recent presence updates and lookups between nodes.
+  CREATE UNLOGGED TABLE IF NOT EXISTS sse_log_notices (
+    number bigint PRIMARY KEY,
+    at     timestamptz NOT NULL,
+    kind   int NOT NULL,
+    body   bytea NOT NULL
+  ) WITH (vacuum_truncate = off);
 
-    -- A valid row shows that no commit has been lost since it was written. PostgreSQL empties unlogged tables after a
-    -- crash, a promotion or the restore of a base backup. In a restored dump, "written" differs from the row's xmin.
-    CREATE UNLOGGED TABLE sse_log_marker (
-      generation   text PRIMARY KEY DEFAULT gen_random_uuid(),
-      written      xid NOT NULL DEFAULT pg_current_xact_id()::xid,
-      database_oid oid NOT NULL
-    ) WITH (vacuum_truncate = off);
+  -- A valid row shows that no commit has been lost since it was written. PostgreSQL empties unlogged tables after a
+  -- crash, a promotion or the restore of a base backup. In a restored dump, "written" differs from the row's xmin.
+  CREATE UNLOGGED TABLE IF NOT EXISTS sse_log_marker (
+    generation   text PRIMARY KEY DEFAULT gen_random_uuid(),
+    written      xid NOT NULL DEFAULT pg_current_xact_id()::xid,
+    database_oid oid NOT NULL
+  ) WITH (vacuum_truncate = off);
 
-    -- A row of a read's result: an event, or one of these kinds: -1 presence update, -2 lookup, -3 events are lost up
-    -- to this number, -4 the result is complete up to this number, -5 more rows can be read at once.
+  -- A row of a read's result: an event, or one of these kinds: -1 presence update, -2 lookup, -3 events are lost up
+  -- to this number, -4 the result is complete up to this number, -5 more rows can be read at once.
+  IF to_regclass('sse_log_row') IS NULL THEN
     CREATE TYPE sse_log_row AS (
       number bigint, kind int, channels bytea, client bytea, publisher_id bytea, idempotency bytea, body bytea
     );
@@ -262,6 +274,7 @@ BEGIN
   DECLARE
     input_prefix CONSTANT bytea = decode('fe696e70', 'hex');
     newest bigint;
+    newest_notice bigint;
     stored_at timestamptz;
   BEGIN
     PERFORM sse_log_lock(0);
@@ -269,8 +282,10 @@ BEGIN
     stored_at = clock_timestamp();
     NOTIFY sse_log;
     IF cardinality(notices) > 0 THEN
-      INSERT INTO sse_log_notices
-      SELECT coalesce((SELECT number FROM sse_log_notices ORDER BY number DESC LIMIT 1), 0) + i, stored_at, kind, body
+      newest_notice = coalesce((SELECT number FROM sse_log_notices ORDER BY number DESC LIMIT 1), 0);
+      DELETE FROM sse_log_notices
+      WHERE number > newest_notice - 1000 AND number <= newest_notice - 1000 + cardinality(notices);
+      INSERT INTO sse_log_notices SELECT newest_notice + i, stored_at, kind, body
       FROM unnest(notice_kinds, notices) WITH ORDINALITY n(kind, body, i);
     END IF;
     IF cardinality(kinds) = 0 THEN RETURN; END IF;
@@ -353,7 +368,6 @@ BEGIN
   DECLARE
     name bytea;
     start bigint;
-    more bigint[];
     numbers bigint[] = '{}';
   BEGIN
     IF cardinality(names) = 0 THEN
@@ -361,13 +375,15 @@ BEGIN
     END IF;
     FOREACH name IN ARRAY names LOOP
       start = greatest(after, sse_log_hidden(name));
-      more = ARRAY(SELECT DISTINCT number FROM sse_log_index WHERE channel = name AND number > start AND number <= until
-                   ORDER BY number LIMIT max_count);
-      CONTINUE WHEN more = '{}';
-      numbers = ARRAY(SELECT DISTINCT unnest(numbers || more) ORDER BY 1 LIMIT max_count);
+      numbers = numbers || ARRAY(
+        SELECT DISTINCT number FROM sse_log_index WHERE channel = name AND number > start AND number <= until
+        ORDER BY number LIMIT max_count);
+      -- Once there are enough numbers, narrow the range for the remaining channels.
+      CONTINUE WHEN cardinality(numbers) < 2 * max_count;
+      numbers = ARRAY(SELECT DISTINCT unnest(numbers) ORDER BY 1 LIMIT max_count);
       until = coalesce(numbers[max_count], until);
     END LOOP;
-    RETURN numbers;
+    RETURN ARRAY(SELECT DISTINCT unnest(numbers) ORDER BY 1 LIMIT max_count);
   END $$;
 
   -- Returns the given events without their deleted channels, and omits those that have no channel left.
@@ -582,8 +598,9 @@ BEGIN
       EXCEPTION WHEN disk_full THEN
         NULL;  -- Erasing needs space, so it must not roll back the eviction that frees some.
       END;
+      -- Appends have deleted the earlier notices. The lower bound skips those that a long transaction preserves.
       DELETE FROM sse_log_notices
-      WHERE number < newest_notice AND (number <= newest_notice - 1000 OR at < now() - interval '1 minute');
+      WHERE number > newest_notice - 1000 AND number < newest_notice AND at < now() - interval '1 minute';
     END IF;
     SELECT * INTO evicted FROM sse_log_evictions ORDER BY number DESC LIMIT 1;
     bytes = greatest(newest_total - coalesce(evicted.total, 0), 0);
@@ -631,12 +648,21 @@ BEGIN
   -- These are the functions that nodes and operators call. Their plans are cached, and must use the indexes even if the
   -- tables were empty when they were planned.
   FOR item IN
-    SELECT 'sse_log_' || unnest(ARRAY['enter', 'start', 'check', 'append', 'feed', 'page', 'last', 'value_state',
-                                      'value_page', 'save_values', 'maintain', 'require_usable', 'grant', 'reset']) AS name
+    SELECT 'sse_log_' || unnest(ARRAY[
+      'require_usable', 'enter', 'start', 'check', 'append', 'feed', 'page', 'last', 'value_state', 'value_page',
+      'save_values', 'maintain', 'grant', 'reset']) AS name
   LOOP
     EXECUTE 'ALTER FUNCTION ' || item.name || ' SET search_path FROM CURRENT SET lock_timeout = 5000 SET jit = off'
       || ' SET plan_cache_mode = force_generic_plan SET max_parallel_workers_per_gather = 0'
       || ' SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off';
+  END LOOP;
+
+  -- ANALYZE would copy samples of the events into pg_statistic, where deleting a channel does not erase them.
+  FOR item IN
+    SELECT t, attname FROM sse_log_tables() t JOIN pg_attribute ON attrelid = t
+    WHERE attrelid <> ALL (relations_before) AND atttypid IN ('bytea'::regtype, 'bytea[]'::regtype)
+  LOOP
+    EXECUTE format('ALTER TABLE %s ALTER %I SET STATISTICS 0', item.t, item.attname);
   END LOOP;
 
   -- Make new tables private to their owner despite any default privileges. Functions use their caller's privileges.
@@ -649,6 +675,10 @@ BEGIN
       || CASE WHEN item.grantee = 0 THEN 'PUBLIC' ELSE item.grantee::regrole::text END;
   END LOOP;
 
-  IF is_new THEN PERFORM sse_log_enter(1, '', 0, ''); END IF;
+  -- Initialize a new log. If only some tables were missing, their rows are lost, and this stores a hole.
+  IF EXISTS (SELECT FROM sse_log_tables() t WHERE t::oid <> ALL (relations_before)) THEN
+    DELETE FROM sse_log_marker;
+    PERFORM sse_log_enter(1, '', 0, '');
+  END IF;
   PERFORM set_config('search_path', callers_path, true);
 END $install$;

@@ -32,8 +32,8 @@ void Session::connect() {
   reconnect_.cancel();
   appends_.open(url_.read());
   const auto known_epoch = Parameter::text(epoch_ == Tag{} ? "" : text(epoch_));
-  auto call = appends_.call("sse_log_enter", {Parameter::bigint(kFormat), known_epoch, numberParameter(reached_),
-                                              Parameter::text(former_epochs_)});
+  auto call = appends_.call(
+      "enter", {Parameter::bigint(kFormat), known_epoch, numberParameter(reached_), Parameter::text(former_epochs_)});
   appends_.send({std::move(call), [this](const Rows& entry) { openOtherLinks(entry); }, failure()});
 }
 
@@ -48,8 +48,8 @@ void Session::openOtherLinks(const Rows& entry) {
     keepAlive();
     callbacks_.entered({std::exchange(token_, token) != token, numberAt(entry, 0, "newest_notice")});
   };
-  auto call = is_new_epoch ? requests_.call("sse_log_start", {Parameter::text(token)})
-                           : requests_.call("sse_log_check", {Parameter::text(token), numberParameter(reached_)});
+  auto call = is_new_epoch ? requests_.call("start", {Parameter::text(token)})
+                           : requests_.call("check", {Parameter::text(token), numberParameter(reached_)});
   requests_.send({std::move(call), finish, failure()});
 }
 
@@ -70,7 +70,7 @@ void Session::keepAlive() {
   keep_alive_ = host_.loop().after(kKeepAliveInterval, [this] {
     failures_ = 0;
     keepAlive();
-    appends_.send({appends_.call("sse_log_check", {token(), numberParameter(0)})});
+    appends_.send({appends_.call("check", {token(), numberParameter(0)})});
   });
 }
 

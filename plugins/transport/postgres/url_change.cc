@@ -28,8 +28,8 @@ void UrlChange::check() {
   is_trying_ = true;
   retry_.cancel();
   trial_.open(url);
-  trial_.send({trial_.call("sse_log_require_usable", {Parameter::bigint(kFormat)}),
-               [this](const Rows&) { onAccepted(); }, [this](const SqlError& error) { onRejected(error); }});
+  trial_.send({trial_.call("require_usable", {Parameter::bigint(kFormat)}), [this](const Rows&) { onAccepted(); },
+               [this](const SqlError& error) { onRejected(error); }});
 }
 
 void UrlChange::cancel() {

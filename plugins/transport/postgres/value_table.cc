@@ -12,7 +12,7 @@ ValueTable::ValueTable(Host& host, Session& session) : host_(host), session_(ses
 }
 
 void ValueTable::readState(std::uint64_t ticket) {
-  call(ticket, "sse_log_value_state", {session_.token()}, [](const Rows& rows, CopyAnswered& response) {
+  call(ticket, "value_state", {session_.token()}, [](const Rows& rows, CopyAnswered& response) {
     response.state = rows.text(0, "state");
     response.version = rows.text(0, "state_version");
   });
@@ -31,7 +31,7 @@ void ValueTable::readRows(std::uint64_t ticket, std::string_view cursor) {
     }
     if (!response.rows.empty()) response.next = token + response.rows.back().channel;
   };
-  call(ticket, "sse_log_value_page", {session_.token(), Parameter::bytea(cursor)}, decode);
+  call(ticket, "value_page", {session_.token(), Parameter::bytea(cursor)}, decode);
 }
 
 void ValueTable::save(const CopyOffered& offered) {
@@ -45,7 +45,7 @@ void ValueTable::save(const CopyOffered& offered) {
     response.version = rows.text(0, "result");
     if (response.version.empty()) response.outcome = Error{Code::Conflict, "another node has saved the values first"};
   };
-  call(offered.ticket, "sse_log_save_values",
+  call(offered.ticket, "save_values",
        {session_.token(), Parameter::text(offered.version), Parameter::bytea(offered.state), names.parameter(),
         contents.parameter()},
        decode);

@@ -46,7 +46,7 @@ void Wakeups::schedule() {
 /// The probe has its own notification channel. In transaction mode, a LISTEN stays on the pooler's server connection,
 /// so the application's queries would otherwise receive a notification for every append.
 void Wakeups::probe() {
-  const auto channel = "sse_log_probe_" + std::string(text(host_.node().tag));
+  const auto channel = "sse-log-probe-" + std::string(text(host_.node().tag));
   probe_listener_.open(link_.url().text(), [this, channel] {
     probe_listener_.run("LISTEN " + quoteIdentifier(channel),
                         [this, channel](const Rows&) { probe_.start(link_.url().text(), channel); });
@@ -56,10 +56,20 @@ void Wakeups::probe() {
 void Wakeups::decide(bool can_listen) {
   probe_.cancel();
   probe_listener_.close();
-  polling_.set(can_listen ? 0 : 1);
-  if (can_listen) return link_.send({{Statement{"LISTEN sse_log"}}, [this](const Rows&) { is_listening_ = true; }});
-  host_.log().write(Level::Info, "postgres-log-polling",
-                    std::string(ListenProbe::kNotArriving) + "; polling the event log every 50 ms instead");
+  if (!can_listen) return reportPolling(ListenProbe::kNotArriving);
+  const auto on_listening = [this](const Rows&) {
+    is_listening_ = true;
+    polling_.set(0);
+  };
+  const auto on_failure = [this](const SqlError& error) {
+    if (!error.state.empty()) reportPolling("LISTEN has failed: " + error.message);
+  };
+  link_.send({{Statement{"LISTEN sse_log"}}, on_listening, on_failure});
+}
+
+void Wakeups::reportPolling(const std::string& why) {
+  polling_.set(1);
+  host_.log().write(Level::Info, "postgres-log-polling", why + "; polling the event log every 50 ms instead");
 }
 
 }  // namespace sse::postgres::transport

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 
 #include "shared/postgres/listen_probe.h"
 #include "transport/postgres/link.h"
@@ -22,6 +23,7 @@ class Wakeups {
   void schedule();
   void probe();
   void decide(bool can_listen);
+  void reportPolling(const std::string& why);
 
   Host& host_;
   Link& link_;
