@@ -106,6 +106,8 @@ test('metric names follow the pattern and are documented', () => {
     }
     for (const [, name] of text.matchAll(/"(sse_[a-z0-9_]+)"/g)) {
       if (/^sse_plugin/.test(name)) continue;
+      // A notification channel, and the prefix of SQL names.
+      if (path.includes('/postgres/') && ['sse_events', 'sse_log_'].includes(name)) continue;
       names.add(name);
       if (!/^sse_[a-z0-9]+_[a-z0-9_]+$/.test(name))
         problems.push(`${path}: ${name} is not sse_<room>_<what>_<unit|total>`);
