@@ -5,6 +5,8 @@
 #include <nghttp2/nghttp2.h>
 #include <vector>
 
+#include "http/http2_memory.h"
+
 namespace sse::http {
 namespace {
 
@@ -145,9 +147,8 @@ Http2Session::Http2Session(Owner& owner, const Http2Limits& limits) : owner_(own
   resets_.left = limits.resets;
   controls_.left = limits.controls;
   updates_.left = Http2Limits::kUpdates;
-  if (nghttp2_session_server_new2(&session_, Callbacks::table(), this, Callbacks::options()) != 0) {
-    throw std::bad_alloc();
-  }
+  session_ = newServerSession(Callbacks::table(), this, Callbacks::options());
+  if (session_ == nullptr) throw std::bad_alloc();
   const std::array<nghttp2_settings_entry, 3> settings = {{
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, limits.streams},
       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, static_cast<std::uint32_t>(limits.headers)},
