@@ -1,15 +1,15 @@
 #include "auth/jwt/json_object.h"
 
-#include <set>
-#include <vector>
+#include <cstddef>
 
 namespace sse::jwt {
 namespace {
 
 constexpr int kMaxDepth = 16;
 
-/// Depth first, without building anything: nlohmann takes the last of two equal names in silence.
-bool deeperThanAllowed(std::string_view text) {
+/// Counts the members of all objects in the JSON `text`. Returns nullopt if it is nested deeper than kMaxDepth.
+std::optional<std::size_t> membersInText(std::string_view text) {
+  std::size_t members = 0;
   int depth = 0;
   bool quoted = false;
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -22,27 +22,29 @@ bool deeperThanAllowed(std::string_view text) {
     if (c == '"') quoted = true;
     if (c == '{' || c == '[') ++depth;
     if (c == '}' || c == ']') --depth;
-    if (depth > kMaxDepth) return true;
+    if (c == ':') ++members;
+    if (depth > kMaxDepth) return std::nullopt;
   }
-  return false;
+  return members;
+}
+
+std::size_t membersInValue(const nlohmann::json& value) {
+  if (!value.is_structured()) return 0;
+  std::size_t members = value.is_object() ? value.size() : 0;
+  for (const auto& child : value) members += membersInValue(child);
+  return members;
 }
 
 }  // namespace
 
 std::optional<nlohmann::json> parseObject(std::string_view text) {
   // nlohmann takes a zero byte for the end of the text and passes over the rest.
-  if (text.find('\0') != std::string_view::npos || deeperThanAllowed(text)) return std::nullopt;
-  using Event = nlohmann::json::parse_event_t;
-  std::vector<std::set<std::string>> names;
-  bool twice = false;
-  const auto watch = [&](int, Event event, nlohmann::json& parsed) {
-    if (event == Event::object_start) names.emplace_back();
-    if (event == Event::object_end) names.pop_back();
-    if (event == Event::key && !names.back().insert(parsed.get<std::string>()).second) twice = true;
-    return true;
-  };
-  auto object = nlohmann::json::parse(text.begin(), text.end(), watch, false);
-  if (twice || !object.is_object()) return std::nullopt;
+  if (text.find('\0') != std::string_view::npos) return std::nullopt;
+  const auto members = membersInText(text);
+  if (!members) return std::nullopt;
+  auto object = nlohmann::json::parse(text.begin(), text.end(), nullptr, false);
+  // nlohmann silently keeps only the last of two members with the same name, so a duplicate shows as a missing member.
+  if (!object.is_object() || membersInValue(object) != *members) return std::nullopt;
   return object;
 }
 

@@ -9,7 +9,6 @@
 #include <openssl/ecdsa.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <openssl/param_build.h>
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
@@ -128,6 +127,18 @@ std::optional<Algorithm> onlyAlgorithm(EVP_PKEY* key) {
   return {};
 }
 
+/// Looking up the algorithms and hashing the secret cost as much as verifying a token, so they are done once per key.
+/// Returns null on failure.
+std::shared_ptr<const EVP_MAC_CTX> prepareHmac(std::string_view secret, Algorithm algorithm) {
+  const std::unique_ptr<EVP_MAC, decltype(&EVP_MAC_free)> hmac(EVP_MAC_fetch(nullptr, "HMAC", nullptr), EVP_MAC_free);
+  std::shared_ptr<EVP_MAC_CTX> context(hmac ? EVP_MAC_CTX_new(hmac.get()) : nullptr, EVP_MAC_CTX_free);
+  auto* hash = const_cast<char*>(hashName(algorithm));  // OpenSSL only reads it
+  const std::array parameters{OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, hash, 0),
+                              OSSL_PARAM_construct_end()};
+  if (!context || EVP_MAC_init(context.get(), bytesOf(secret), secret.size(), parameters.data()) != 1) return nullptr;
+  return context;
+}
+
 Error misfit(Algorithm wanted) {
   return {Code::InvalidArgument, "the key cannot be used with " + std::string(nameOf(wanted))};
 }
@@ -140,14 +151,18 @@ bool holdsCertificate(std::string_view pem) {
   return found;
 }
 
-Result<Key> Key::fromSecret(std::string secret, Algorithm algorithm) {
+Result<Key> Key::fromSecret(std::string_view secret, Algorithm algorithm) {
   if (familyOf(algorithm) != Family::Hmac) return misfit(algorithm);
   const auto least = hashSize(algorithm);
   if (secret.size() < least) {
     return Error{Code::InvalidArgument, "expected a secret of at least " + std::to_string(least) + " bytes for " +
                                             std::string(nameOf(algorithm)) + ", got " + std::to_string(secret.size())};
   }
-  return Key(algorithm, std::move(secret));
+  auto hmac = prepareHmac(secret, algorithm);
+  if (!hmac)
+    return Error{Code::Internal,
+                 "OpenSSL does not provide " + std::string(nameOf(algorithm)) + "; check its configuration"};
+  return Key(algorithm, std::move(hmac));
 }
 
 Result<Key> Key::ofPublic(std::shared_ptr<EVP_PKEY> key, std::optional<Algorithm> wanted) {
@@ -274,7 +289,7 @@ Result<Key> Key::fromJwk(const Json& jwk, Algorithm rsa) {
     if (type == "oct") {
       auto secret = bytesMember(jwk, "k");
       if (!secret.ok()) return secret.error();
-      return fromSecret(std::move(*secret), algorithm.value().value_or(Algorithm::HS256));
+      return fromSecret(*secret, algorithm.value().value_or(Algorithm::HS256));
     }
     auto key = type == "RSA"   ? readRsa(jwk)
                : type == "EC"  ? readEc(jwk)
@@ -290,12 +305,12 @@ Result<Key> Key::fromJwk(const Json& jwk, Algorithm rsa) {
 
 namespace {
 
-bool verifyHmac(Algorithm algorithm, const std::string& secret, std::string_view text, std::string_view signature) {
-  const EVP_MD* hash = EVP_get_digestbyname(hashName(algorithm));
+bool verifyHmac(const EVP_MAC_CTX* prepared, std::string_view text, std::string_view signature) {
+  const std::unique_ptr<EVP_MAC_CTX, decltype(&EVP_MAC_CTX_free)> context(EVP_MAC_CTX_dup(prepared), EVP_MAC_CTX_free);
   unsigned char mac[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  if (hash == nullptr ||
-      HMAC(hash, secret.data(), static_cast<int>(secret.size()), bytesOf(text), text.size(), mac, &size) == nullptr) {
+  std::size_t size = 0;
+  if (!context || EVP_MAC_update(context.get(), bytesOf(text), text.size()) != 1 ||
+      EVP_MAC_final(context.get(), mac, &size, sizeof mac) != 1) {
     return false;
   }
   return signature.size() == size && CRYPTO_memcmp(mac, signature.data(), size) == 0;
@@ -328,7 +343,7 @@ bool usePss(EVP_PKEY_CTX* context) {
 }  // namespace
 
 bool Key::verify(std::string_view text, std::string_view signature) const {
-  if (symmetric()) return verifyHmac(algorithm_, secret_, text, signature);
+  if (symmetric()) return verifyHmac(hmac_.get(), text, signature);
   const Family family = familyOf(algorithm_);
   std::string asn1;
   if (family == Family::Ecdsa) {

@@ -61,7 +61,7 @@ class Key {
   static constexpr int kMostRsaBits = 16384;
 
   /// A shared secret, at least as long as the algorithm's hash.
-  static Result<Key> fromSecret(std::string secret, Algorithm algorithm);
+  static Result<Key> fromSecret(std::string_view secret, Algorithm algorithm);
 
   /// A public key or a certificate in PEM. `wanted` is the algorithm of an RSA key, RS256 where there is none; other
   /// keys have but one, and another `wanted` is an error where it does not fit.
@@ -80,15 +80,15 @@ class Key {
   [[nodiscard]] bool verify(std::string_view text, std::string_view signature) const;
 
  private:
-  Key(Algorithm algorithm, std::string secret) : algorithm_(algorithm), secret_(std::move(secret)) {}
+  Key(Algorithm algorithm, std::shared_ptr<const EVP_MAC_CTX> hmac) : algorithm_(algorithm), hmac_(std::move(hmac)) {}
   Key(Algorithm algorithm, std::shared_ptr<EVP_PKEY> key) : algorithm_(algorithm), public_(std::move(key)) {}
 
   static Result<Key> ofPublic(std::shared_ptr<EVP_PKEY> key, std::optional<Algorithm> wanted);
 
   Algorithm algorithm_;
   std::optional<std::string> id_;
-  std::string secret_;
-  std::shared_ptr<EVP_PKEY> public_;  ///< nullptr: a secret
+  std::shared_ptr<const EVP_MAC_CTX> hmac_;  ///< initialized with the secret; each verification uses a copy
+  std::shared_ptr<EVP_PKEY> public_;         ///< nullptr: a secret
 };
 
 }  // namespace sse::jwt

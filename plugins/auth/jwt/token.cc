@@ -24,6 +24,21 @@ Result<void> readHeader(std::string_view encoded, Token& token) {
   return {};
 }
 
+/// Like `readHeader`, but each thread remembers the last valid header, because all tokens signed with one key share it.
+Result<void> readHeaderCached(std::string_view encoded, Token& token) {
+  thread_local std::string last_encoded;
+  thread_local Token last_fields;
+  if (!encoded.empty() && encoded == last_encoded) {
+    token = last_fields;
+    return {};
+  }
+  if (auto read = readHeader(encoded, token); !read.ok()) return read;
+  last_encoded.clear();  // in case a copy throws
+  last_fields = token;
+  last_encoded = encoded;
+  return {};
+}
+
 }  // namespace
 
 Result<Token> parseToken(std::string_view text) {
@@ -33,7 +48,7 @@ Result<Token> parseToken(std::string_view text) {
     return invalid("token: expected three parts");
   }
   Token token;
-  const auto header = readHeader(text.substr(0, first), token);
+  const auto header = readHeaderCached(text.substr(0, first), token);
   if (!header.ok()) return header.error();
   auto payload = base64::decodeUrl(text.substr(first + 1, second - first - 1));
   if (!payload) return invalid("token payload: expected base64url without padding");

@@ -104,6 +104,8 @@ TEST_CASE("a payload is an object that can be read in one way alone") {
   const Text payloads[] = {
       {"nothing claimed", "{}", kAccepted},
       {"a claim", R"({"sub":"me"})", kAccepted},
+      {"colons and escapes in strings", R"({"a:":"\":","b":["\\",":",{"c":null}]})", kAccepted},
+      {"a claim twice, the second with members", R"({"a":1,"a":{"b":1}})", kNoPayload},
       {"a claim twice", R"({"sub":"me","sub":"you"})", kNoPayload},
       {"a right twice", R"({"sse":{"publish":[],"publish":["*"]}})", kNoPayload},
       {"a list", "[]", kNoPayload},
