@@ -20,6 +20,14 @@ constexpr std::pair<std::string_view, Code> kCodes[] = {
     {"TRYAGAIN", Code::Unavailable},    {"CLUSTERDOWN", Code::Unavailable},
 };
 
+/// Encodes a command as a RESP array. The encoder of hiredis is slower, because it calls sprintf for each word.
+void appendCommand(std::span<const std::string_view> words, std::string& output) {
+  output.append("*").append(std::to_string(words.size())).append("\r\n");
+  for (const auto word : words) {
+    output.append("$").append(std::to_string(word.size())).append("\r\n").append(word).append("\r\n");
+  }
+}
+
 }  // namespace
 
 Error errorOf(std::string_view text) {
@@ -62,21 +70,10 @@ void Connection::onReady(std::uint32_t ready) {
 
 void Connection::send(std::span<const std::string_view> words, Done done, Leave leave) {
   if (!broken_) return done(Error{Code::Unavailable, "the connection has ended"});
-  std::vector<const char*> texts;
-  std::vector<std::size_t> sizes;
-  texts.reserve(words.size());
-  sizes.reserve(words.size());
-  for (const auto word : words) {
-    texts.push_back(word.data());
-    sizes.push_back(word.size());
-  }
-  char* command = nullptr;
-  const int size = redisFormatCommandArgv(&command, static_cast<int>(words.size()), texts.data(), sizes.data());
-  if (size < 0) return done(Error{Code::Unavailable, "no memory for a command"});
   if (commands_.empty()) oldest_since_ = host_.loop().now();
-  commands_.push_back({std::move(done), written_ + output_.size() - taken_, size});
-  output_.append(command, static_cast<std::size_t>(size));
-  redisFreeCommand(command);
+  const auto start = output_.size();
+  appendCommand(words, output_);
+  commands_.push_back({std::move(done), written_ + start - taken_, static_cast<std::int64_t>(output_.size() - start)});
   // If the socket is full, `onReady` continues writing when it becomes writable.
   if (leave == Leave::Now && stream_ && (interest_ & kWritable) == 0) write();
 }

@@ -18,7 +18,7 @@
 namespace sse::redis {
 
 /// One connection to one address of a server. It sends commands and passes each reply to its callback, using hiredis
-/// for the encoding.
+/// to parse the replies.
 ///
 ///     connection.open();
 ///     connection.send({"INFO"}, [](const Result<Reply>& reply) { ... });  // sent once it is connected

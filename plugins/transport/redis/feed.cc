@@ -22,6 +22,8 @@ constexpr const char* kAnyTime = "-18446744073709551615";
 /// A read has a fixed cost, so the feed pauses while small batches arrive faster than it reads them.
 constexpr Duration kReadPause{2};
 constexpr std::size_t kSmallRead = 256;
+/// Events accumulate during a pause and cause the next one. This minimum ends that cycle at moderate publish rates.
+constexpr std::size_t kMinEventsForPause = 4;
 
 /// Returns the entries of one stream from the reply to XREAD, or null if it has none.
 const redisReply* entriesOf(const redisReply& streams, std::string_view key) {
@@ -173,7 +175,8 @@ void Feed::finishRead(const Read& replies) {
     callbacks_.current();
     if (round != round_) return;
   }
-  if (layout_.hasBatches() && current_ && has_read_all && entries > 1 && events < kSmallRead && bytes < kReadBytes) {
+  const bool is_busy = entries > 1 && events >= kMinEventsForPause;
+  if (layout_.hasBatches() && current_ && has_read_all && is_busy && events < kSmallRead && bytes < kReadBytes) {
     pause_ = host_.loop().after(kReadPause, [this] { read(); });
     return;
   }
