@@ -18,6 +18,30 @@ constexpr const char* kPageSize = "256";
 constexpr std::size_t kMaxLastEvents = 10'000;  ///< upper limit of N in `?last=N`
 constexpr Duration kMaxSearchTime{15'000};      ///< for `?last=N`; the node has stopped waiting by then
 
+/// Redis searches each channel of a request, so a request for many channels is expensive even if its page is small.
+constexpr std::size_t kMaxExtraSlotChannels = 8;
+
+/// The limits are half of what page.lua accepts as small, so that similar pages are rarely requested twice.
+bool isSmallPage(const OlderEventsRead& page) {
+  constexpr std::size_t kMaxEvents = 32;
+  constexpr std::size_t kMaxBytes = 8'192;
+  std::size_t bytes = 0;
+  for (const auto& event : page.batch.events) bytes += event.body.size();
+  return !page.failed && page.batch.events.size() <= kMaxEvents && bytes <= kMaxBytes;
+}
+
+OlderEventsRead pageOf(std::uint64_t ticket, const Identity& after, const Result<Reply>& reply) {
+  OlderEventsRead page{.ticket = ticket, .failed = true};
+  if (reply && itemsOf(**reply).size() == 3) {
+    page.batch = eventsOf(*itemsOf(**reply)[2], *reply, after.origin);
+    page.upto = static_cast<std::uint64_t>(numberAt(**reply, 0));
+    page.lost = static_cast<std::uint64_t>(numberAt(**reply, 1));
+    page.failed = false;
+    pack::keepBetween(page.batch.events, after.number, page.upto);
+  }
+  return page;
+}
+
 }  // namespace
 
 void Pages::read(const OlderEventsWanted& wanted) {
@@ -40,15 +64,22 @@ void Pages::use(std::shared_ptr<Session> session, const Tag& log, BatchLog* batc
 
 void Pages::startWaiting() {
   for (Lane* lane : {&small_, &full_}) {
-    while (!lane->waiting.empty() && (!session_ || lane->free_slots > 0)) {
-      const auto request = std::move(lane->waiting.front());
-      lane->waiting.pop_front();
-      start(*lane, request);
-    }
+    while (!lane->waiting.empty() && (!session_ || lane->free_slots > 0)) startNext(*lane, lane->waiting);
   }
+  while (mayUseExtraSlot()) startNext(extra_, full_.waiting);
 }
 
-void Pages::start(Lane& lane, const Request& request) {
+bool Pages::mayUseExtraSlot() const {
+  if (!was_page_small_ || extra_.free_slots == 0 || full_.waiting.empty()) return false;
+  const auto& next = full_.waiting.front();
+  const auto& channels = next.wanted.channels;
+  return !next.is_follow_up && next.wanted.last == 0 && channels.size() <= kMaxExtraSlotChannels &&
+         std::ranges::find(channels, kEveryChannel) == channels.end();
+}
+
+void Pages::startNext(Lane& lane, std::deque<Request>& queue) {
+  const auto request = std::move(queue.front());
+  queue.pop_front();
   const auto& wanted = request.wanted;
   if (!session_ || (wanted.last > 0 && host_.loop().now() > request.received + kMaxSearchTime)) {
     host_.bus().publish(OlderEventsRead{.ticket = wanted.ticket, .failed = true});
@@ -64,15 +95,15 @@ void Pages::readBatches(Lane& lane, const Request& request) {
     if (alive.expired()) return;
     ++lane.free_slots;
     if (!step.remainder) {
-      host_.bus().publish(std::move(step.page));
+      finish(lane, std::move(step.page));
     } else if (log == log_) {
-      full_.waiting.push_back({std::move(*step.remainder), received});
+      followUp({std::move(*step.remainder), received});
     } else {
       host_.bus().publish(OlderEventsRead{.ticket = step.remainder->ticket, .failed = true});
     }
     startWaiting();
   };
-  batches_->read(request.wanted, &lane == &small_, on_step);
+  batches_->read(request.wanted, &lane != &full_, on_step);
 }
 
 void Pages::readEntries(Lane& lane, const Request& request) {
@@ -85,7 +116,7 @@ void Pages::readEntries(Lane& lane, const Request& request) {
   if (wanted.last > 0) {
     words.insert(words.end(), {until, last});
   } else {
-    words.insert(words.end(), {after, until, kPageSize, &lane == &small_ ? "1" : "0"});
+    words.insert(words.end(), {after, until, kPageSize, &lane != &full_ ? "1" : "0"});
   }
   words.emplace_back("");  // broadcasts are listed under the empty channel name
   words.insert(words.end(), wanted.channels.begin(), wanted.channels.end());
@@ -93,9 +124,9 @@ void Pages::readEntries(Lane& lane, const Request& request) {
     if (alive.expired()) return;
     ++lane.free_slots;
     if (auto rest = reply && log == log_ ? remainderOf(request, **reply) : std::nullopt) {
-      full_.waiting.push_back(std::move(*rest));
+      followUp(std::move(*rest));
     } else {
-      publishPage(request.wanted.ticket, {log, request.wanted.after}, reply);
+      finish(lane, pageOf(request.wanted.ticket, {log, request.wanted.after}, reply));
     }
     startWaiting();
   };
@@ -111,15 +142,14 @@ std::optional<Pages::Request> Pages::remainderOf(Request request, const redisRep
   return request;
 }
 
-void Pages::publishPage(std::uint64_t ticket, const Identity& after, const Result<Reply>& reply) {
-  OlderEventsRead page{.ticket = ticket, .failed = true};
-  if (reply && itemsOf(**reply).size() == 3) {
-    page.batch = eventsOf(*itemsOf(**reply)[2], *reply, after.origin);
-    page.upto = static_cast<std::uint64_t>(numberAt(**reply, 0));
-    page.lost = static_cast<std::uint64_t>(numberAt(**reply, 1));
-    page.failed = false;
-    pack::keepBetween(page.batch.events, after.number, page.upto);
-  }
+void Pages::followUp(Request request) {
+  was_page_small_ = false;
+  request.is_follow_up = true;
+  full_.waiting.push_back(std::move(request));
+}
+
+void Pages::finish(const Lane& lane, OlderEventsRead page) {
+  if (&lane != &small_) was_page_small_ = isSmallPage(page);
   host_.bus().publish(std::move(page));
 }
 
