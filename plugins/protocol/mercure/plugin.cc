@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -161,6 +162,47 @@ struct TokenConfig {
   std::string_view origin;                   ///< the hub's origin, against which relative patterns are resolved
   bool has_rights;                           ///< the token has permissions in an auth plugin's own format
   UnreadPatterns& unread;                    ///< logs unparsable patterns; the token's other patterns still apply
+  bool& has_patterns;                        ///< set if the token contains a pattern, even an unparsable one
+};
+
+/// Caches the permissions of publishers, because a backend repeats its token, and parsing the claims costs more than
+/// the rest of a publish. The auth plugin still checks each request's token, including expiry and revocation. [any]
+class PublisherCache {
+ public:
+  /// Returns null unless everything that the permissions depend on is the same as in an earlier request.
+  [[nodiscard]] std::shared_ptr<const std::optional<Grants>> find(const ProtocolRequest& request) {
+    const auto& caller = request.caller;
+    if (caller.kind != Caller::Kind::Token) return nullptr;
+    const std::lock_guard lock(mutex_);
+    const auto found = entries_.find(caller.claims);
+    if (found == entries_.end()) return nullptr;
+    const auto& entry = found->second;
+    const bool same =
+        entry.type == caller.token_type && entry.base == request.base && entry.has_rights == caller.has_rights;
+    return same ? entry.grants : nullptr;
+  }
+
+  void add(const ProtocolRequest& request, std::shared_ptr<const std::optional<Grants>> grants) {
+    const auto& caller = request.caller;
+    if (caller.kind != Caller::Kind::Token || caller.claims.size() > kMaxClaimsSize) return;
+    const std::lock_guard lock(mutex_);
+    if (entries_.size() == kMaxEntries) entries_.clear();
+    entries_[caller.claims] = {caller.token_type, std::string(request.base), caller.has_rights, std::move(grants)};
+  }
+
+ private:
+  static constexpr std::size_t kMaxEntries = 256;
+  static constexpr std::size_t kMaxClaimsSize = 2048;
+
+  struct Entry {
+    std::string type;
+    std::string base;
+    bool has_rights = false;
+    std::shared_ptr<const std::optional<Grants>> grants;
+  };
+
+  std::mutex mutex_;
+  std::unordered_map<std::string, Entry> entries_;  ///< by claims
 };
 
 using Json = nlohmann::json;
@@ -182,6 +224,7 @@ Result<std::vector<Selector>> readTemplates(const Json& claim, const char* name,
   for (const auto& each : *list) {
     if (!each.is_string()) return bad(std::string("mercure.") + name + ": expected a list of topics");
     const auto text = each.get<std::string>();
+    if (text.find('{') != std::string::npos) config.has_patterns = true;
     auto selector = Selector::ofTemplate(config.host, text);
     if (!selector) config.unread.tell(config.host, text, selector.error());
     selectors.push_back(selector ? std::move(*selector) : Selector::exact(text));
@@ -217,6 +260,7 @@ Result<std::vector<Selector>> readTopics(const Json& detail, const TokenConfig& 
     if (match != "*" && type != "exact" && type != "urlpattern") {
       return bad("authorization_details: match_type: expected exact or urlpattern");
     }
+    if (type == "urlpattern" && match != "*") config.has_patterns = true;
     auto selector =
         type == "urlpattern" ? Selector::ofUrlPattern(config.host, match, config.origin) : Selector::exact(match);
     if (selector) {
@@ -468,7 +512,7 @@ HeaderLines headOf(const std::string& asked, bool complete) {
 }
 
 /// A hub for versions 0 and 1 of the Mercure protocol. Each topic is a channel of the same name. After configuration,
-/// its only mutable state is the set of logged patterns.
+/// its only mutable state is the set of logged patterns and the cache of publishers.
 class Mercure final : public Protocol {
  public:
   Result<void> configure(Host& host, std::string_view settings_json) override {
@@ -514,8 +558,15 @@ class Mercure final : public Protocol {
 
   [[nodiscard]] Answer publish(const ProtocolRequest& request) const {
     if (request.caller.kind == Caller::Kind::Nobody) return unauthorized(request, 401, "", "expected a token");
-    auto verified = grantsOf(request);
-    if (auto* reply = std::get_if<Reply>(&verified)) return std::move(*reply);
+    auto permissions = publishers_.find(request);
+    if (!permissions) {
+      bool has_patterns = false;
+      auto verified = grantsOf(request, has_patterns);
+      if (auto* reply = std::get_if<Reply>(&verified)) return std::move(*reply);
+      permissions = std::make_shared<const std::optional<Grants>>(std::get<std::optional<Grants>>(std::move(verified)));
+      // The host limits the cost of each request's patterns, so it must see them every time.
+      if (!has_patterns) publishers_.add(request, permissions);
+    }
     if (request.caller.by_cookie && request.header("Origin").empty() && request.header("Referer").empty()) {
       return unauthorized(request, 403, "invalid_request",
                           "Origin: this header or Referer is required when the token is sent in a cookie");
@@ -532,7 +583,7 @@ class Mercure final : public Protocol {
     }
     if (update.channels.empty()) return problem(400, "topic: expected at least one");
     if (const auto read = readUpdate(fields, update); !read) return problem(400, read.error().text);
-    const auto& grants = std::get<std::optional<Grants>>(verified);
+    const auto& grants = *permissions;
     if (const auto* topic = grants ? grants->refused(update.channels) : nullptr) {
       return unauthorized(request, 403, "insufficient_scope",
                           "the token does not allow publishing to the topic \"" + *topic + "\"");
@@ -618,6 +669,12 @@ class Mercure final : public Protocol {
 
   /// Returns the token's permissions, nullopt if the auth plugins must authorize the client, or an error response.
   [[nodiscard]] std::variant<std::optional<Grants>, Reply> grantsOf(const ProtocolRequest& request) const {
+    bool has_patterns = false;
+    return grantsOf(request, has_patterns);
+  }
+
+  [[nodiscard]] std::variant<std::optional<Grants>, Reply> grantsOf(const ProtocolRequest& request,
+                                                                    bool& has_patterns) const {
     const auto& caller = request.caller;
     using Kind = Caller::Kind;
     if (caller.kind == Kind::Unavailable) return refusal({Code::Unavailable, caller.reason});
@@ -628,8 +685,8 @@ class Mercure final : public Protocol {
                     : unauthorized(request, 400, "invalid_request", caller.reason);
     }
     if (caller.kind != Kind::Token) return std::nullopt;
-    auto grants = readGrants(
-        caller.claims, {caller.token_type, audienceOf(request), *host_, request.base, caller.has_rights, unread_});
+    auto grants = readGrants(caller.claims, {caller.token_type, audienceOf(request), *host_, request.base,
+                                             caller.has_rights, unread_, has_patterns});
     if (!grants) return unauthorized(request, 401, "invalid_token", grants.error().text);
     return *std::move(grants);
   }
@@ -660,6 +717,7 @@ class Mercure final : public Protocol {
   std::string cookie_;
   std::vector<std::string> audience_;  ///< if empty, the hub URL that the client used applies
   mutable UnreadPatterns unread_;
+  mutable PublisherCache publishers_;
 };
 
 constexpr std::array kOptions = {

@@ -86,6 +86,7 @@ bool isVisible(std::string_view text) {
   while (!text.empty()) {
     char32_t character = 0;
     if (!takeCharacter(text, character)) return false;
+    if (character >= ' ' && character <= '~') continue;
     const auto is_in = [character](const auto& range) { return character >= range.first && character <= range.second; };
     if (std::ranges::any_of(kInvisible, is_in)) return false;
   }
@@ -93,6 +94,9 @@ bool isVisible(std::string_view text) {
 }
 
 bool isReserved(std::string_view topic) {
+  // Resolving is expensive, and cannot add the last segment of the hub's path to a topic without escapes.
+  constexpr auto kLastSegment = kHub.substr(kFolder.size());
+  if (topic.find('%') == std::string_view::npos && topic.find(kLastSegment) == std::string_view::npos) return false;
   const auto path = resolved(pathOf(topic));
   return path == kHub || path.starts_with(std::string(kHub) + "/");
 }
