@@ -15,18 +15,7 @@ std::string vectorLine(std::string_view word, const std::vector<Identity>& ids) 
   return line + "\n";
 }
 
-}  // namespace
-
-void appendChannelLine(std::string& out, std::string_view channel) { out.append(": channel ").append(channel) += '\n'; }
-
-std::string channelLine(std::string_view channel) {
-  std::string line;
-  appendChannelLine(line, channel);
-  return line;
-}
-
-std::string namingLines(const StreamOptions& options, const channel::Entry& entry) {
-  std::string lines;
+void appendNamingLines(std::string& lines, const StreamOptions& options, const channel::Entry& entry) {
   const auto name = [&](std::string_view channel) {
     if (isPresenceChannel(channel)) channel.remove_prefix(kPresenceOf.size());
     if (entry.moreChannels().empty() || options.named->has(channel)) appendChannelLine(lines, channel);
@@ -39,6 +28,21 @@ std::string namingLines(const StreamOptions& options, const channel::Entry& entr
     }
   }
   if (options.identities) lines.append(": identity ").append(channel::identityText(entry.identity())).append("\n");
+}
+
+}  // namespace
+
+void appendChannelLine(std::string& out, std::string_view channel) { out.append(": channel ").append(channel) += '\n'; }
+
+std::string channelLine(std::string_view channel) {
+  std::string line;
+  appendChannelLine(line, channel);
+  return line;
+}
+
+std::string namingLines(const StreamOptions& options, const channel::Entry& entry) {
+  std::string lines;
+  appendNamingLines(lines, options, entry);
   return lines;
 }
 
@@ -54,6 +58,19 @@ std::string currentLine(const channel::Journal& journal, std::uint64_t after) {
     for (auto& id : now.highest) id.number = id.origin == journal.tag() ? journal.ownHead() : id.number;
   }
   return vectorLine("current", now.highest);
+}
+
+const channel::EntryRef& NamedFrames::get(const StreamOptions& options, const channel::EntryRef& entry,
+                                          std::string_view block) {
+  Slot& slot = slots_[entry->position() % slots_.size()];
+  const bool names = options.named != nullptr;
+  const bool same_block = slot.block.data() == block.data() && slot.block.size() == block.size();
+  if (same_block && slot.names == names && slot.identities == options.identities) return slot.frame;
+  buffer_.clear();
+  appendNamingLines(buffer_, options, *entry);
+  buffer_ += block;
+  slot = {entry, block, names, options.identities, channel::Entry::makeFrame(buffer_, entry->appendedAt())};
+  return slot.frame;
 }
 
 }  // namespace sse::stream

@@ -442,7 +442,13 @@ void Pump::addEvent(const Session& session, const channel::EntryRef& entry) {
 void Pump::addOwnFrame(const Session& session, const channel::EntryRef& entry, Part part) {
   const bool plain = takesPlainBlocks(session.kind());
   const auto block = plain ? entry->plainBlock() : entry->block();
-  std::string bytes = block.ends_with("\n\n") ? namingLines(*session.extra(), *entry) : "";
+  const auto& options = *session.extra();
+  const bool only_named = !session.gzipped() && !options.sdk_ending && !options.datastar;
+  if (only_named && block.size() < kMinSharedEvent && block.ends_with("\n\n") && entry->moreChannels().empty()) {
+    part.entry = frames_.emplace_back(named_frames_.get(options, entry, block)).get();
+    return add(frameOf(session, *part.entry), part);
+  }
+  std::string bytes = block.ends_with("\n\n") ? namingLines(options, *entry) : "";
   // A poll expects an event and its comments in one piece.
   const bool shares = block.size() >= kMinSharedEvent && tapOf(session) == nullptr;
   if (session.gzipped()) {
@@ -459,9 +465,9 @@ void Pump::addOwnFrame(const Session& session, const channel::EntryRef& entry, P
       return addWithPrefix(session, bytes, part);
     }
     bytes += packed->frame->block();
-  } else if (session.extra()->sdk_ending && entry->step() == channel::Step::End) {
+  } else if (options.sdk_ending && entry->step() == channel::Step::End) {
     bytes += sdkEndOf(block);
-  } else if (session.extra()->datastar) {
+  } else if (options.datastar) {
     appendWithIdLast(bytes, block);
   } else if (shares) {
     return addWithPrefix(session, bytes, part);

@@ -11,6 +11,7 @@
 
 #include "channel/older_events.h"
 #include "stream/gzip.h"
+#include "stream/naming.h"
 #include "stream/search_queue.h"
 #include "stream/session.h"
 #include "stream/stall_budget.h"
@@ -89,6 +90,7 @@ class Pump {
   Streamer& owner_;
   StallBudget stalls_;
   SearchQueue searches_;
+  NamedFrames named_frames_;
   std::unordered_set<std::uint32_t> untracked_;  ///< slots of the streams for `wakeUntracked`
   std::vector<channel::EntryRef> entries_;
   std::vector<channel::Log*> logs_;
