@@ -4,6 +4,7 @@ namespace sse::net {
 
 void Outbox::copy(std::string_view bytes) {
   if (bytes.empty()) return;
+  if (parts_.empty()) parts_.reserve(2);  // usually a frame header, which its payload follows
   copies_ += bytes;
   size_ += bytes.size();
   if (first_ < parts_.size() && parts_.back().data == nullptr) {

@@ -22,6 +22,8 @@ constexpr std::string_view kSessionIdContext = "sse-cluster";
 
 void setUpServer(SSL_CTX* context) {
   hardenTls(context);
+  // Otherwise each record takes two system calls: one for its header, and one for the rest.
+  SSL_CTX_set_read_ahead(context, 1);
   // Sessions live in the clients' tickets: nothing is kept here for those who never come back.
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 1);

@@ -65,6 +65,11 @@ bool isOfCertificates(int alert) {
   return std::ranges::find(kOfCertificates, alert) != kOfCertificates.end();
 }
 
+/// Checking OpenSSL's error queue is much cheaper than clearing it, and it is nearly always empty.
+void clearStaleErrors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
 }  // namespace
 
 /// OpenSSL's way to the socket. Writing always succeeds, because a write that OpenSSL was refused had to be repeated
@@ -188,7 +193,7 @@ ssize_t TlsSession::receive(std::span<char> into) {
 
 bool TlsSession::readMore(std::span<char> into, std::size_t& got) {
   std::size_t now = 0;
-  ERR_clear_error();
+  clearStaleErrors();
   if (SSL_read_ex(ssl_, into.data() + got, into.size() - got, &now) == 1) {
     got += now;
     return held_.size() <= kMaxHeld;
@@ -231,7 +236,7 @@ ssize_t TlsSession::send(std::span<const iovec> parts) {
 
 bool TlsSession::writeRecord(std::string_view bytes) {
   std::size_t written = 0;
-  ERR_clear_error();
+  clearStaleErrors();
   if (SSL_write_ex(ssl_, bytes.data(), bytes.size(), &written) == 1 && written == bytes.size()) return true;
   fail("write");
   if (context_ == nullptr) hearRefusal();

@@ -75,6 +75,9 @@ void Http2Connection::readAll() {
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (got <= 0) return close();
     take({buffer.data(), static_cast<std::size_t>(got)});
+    // TLS returns less only after it has emptied the socket, so it would have noticed the end of the input.
+    const bool is_short = static_cast<std::size_t>(got) < buffer.size();
+    if (is_short && socket_.tls && !socket_.tls->ended() && !socket_.tls->broken()) return;
   }
   server_.read_again_.push_back({index_, generation_});
 }
