@@ -5,7 +5,12 @@
 namespace sse::http {
 namespace {
 
+bool needsDecoding(std::string_view text) {
+  return text.find('%') != std::string_view::npos || text.find('+') != std::string_view::npos;
+}
+
 Result<std::string> strictly(std::string_view text, bool plus_is_space) {
+  if (!needsDecoding(text)) return std::string(text);
   std::string out;
   if (sse::percentDecode(text, plus_is_space, out)) return out;
   return Error{Code::InvalidArgument, "percent escape: expected % and two hexadecimal digits"};
@@ -27,8 +32,12 @@ Result<std::string> decodeName(std::string_view segment) {
 Result<std::vector<std::string>> params(std::string_view query, std::string_view name) {
   std::vector<std::string> found;
   if (query.empty()) return found;
+  // A subscribe request is searched for about twenty names, most of which are absent, so avoid decoding where possible.
+  const bool is_literal = !needsDecoding(query);
+  if (is_literal && query.find(name) == std::string_view::npos) return found;
   std::optional<Error> error;
   forEachParam(query, [&](std::string_view raw_name, std::string_view raw_value) {
+    if (raw_name != name && (is_literal || !needsDecoding(raw_name))) return;
     auto this_name = queryDecode(raw_name);
     if (this_name && *this_name != name) return;
     auto value = this_name ? queryDecode(raw_value) : std::move(this_name);

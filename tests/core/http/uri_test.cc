@@ -36,6 +36,7 @@ TEST_CASE("names are 1 to 256 bytes of UTF-8 without control characters") {
 TEST_CASE("parameters of a query are found by their decoded names") {
   CHECK(param("last=5&last_event_id=a%20b+c", "last_event_id").value() == "a b c");
   CHECK(param("l%61st=5", "last").value() == "5");
+  CHECK(param("a+b=5", "a b").value() == "5");
   CHECK(param("last&x=1", "last").value() == "");
   CHECK(param("a=b=c", "a").value() == "b=c");
   CHECK(param("&&a=1&", "a").value() == "1");
