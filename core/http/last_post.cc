@@ -1,5 +1,6 @@
 #include "http/last_post.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 
@@ -9,26 +10,46 @@ namespace {
 constexpr std::string_view kStart = "POST /";
 constexpr std::size_t kTargetAt = kStart.size() - 1;
 constexpr std::size_t kMaxDigits = 9;
-constexpr std::size_t kWord = sizeof(std::uint64_t);
 
-std::uint64_t wordAt(std::string_view bytes, std::size_t at) {
-  std::uint64_t word = 0;
-  std::memcpy(&word, &bytes[at], kWord);
-  return word;
+using WordPair = std::uint64_t __attribute__((vector_size(16)));
+
+/// Returns zero if the first `kept.size()` bytes are equal. `kept` must be at least as long as a Word.
+template <typename Word>
+Word differences(std::string_view bytes, std::string_view kept) {
+  const auto compare_at = [&](std::size_t at) {
+    Word one{};
+    Word other{};
+    std::memcpy(&one, &bytes[at], sizeof one);
+    std::memcpy(&other, &kept[at], sizeof other);
+    return static_cast<Word>(one ^ other);
+  };
+  const std::size_t last = kept.size() - sizeof(Word);
+  Word differs = compare_at(last);
+  for (std::size_t at = 0; at < last; at += sizeof(Word)) differs |= compare_at(at);
+  return differs;
 }
 
 /// Compares in constant time, because the cached headers may contain another publisher's token.
 bool beginsWith(std::string_view bytes, std::string_view kept) {
   if (bytes.size() < kept.size()) return false;
-  std::uint64_t differs = 0;
-  if (kept.size() < kWord) {
-    for (std::size_t i = 0; i < kept.size(); ++i) differs |= static_cast<unsigned char>(bytes[i] ^ kept[i]);
-    return differs == 0;
+  if (kept.size() >= sizeof(WordPair)) {
+    const auto differs = differences<WordPair>(bytes, kept);
+    return (differs[0] | differs[1]) == 0;
   }
-  const auto last = kept.size() - kWord;
-  for (std::size_t at = 0; at < last; at += kWord) differs |= wordAt(bytes, at) ^ wordAt(kept, at);
-  differs |= wordAt(bytes, last) ^ wordAt(kept, last);
-  return differs == 0;
+  if (kept.size() >= sizeof(std::uint32_t)) return differences<std::uint32_t>(bytes, kept) == 0;
+  return kept.empty() || differences<std::uint8_t>(bytes, kept) == 0;
+}
+
+/// Headers whose values differ in each request, and which HeadParser does not interpret.
+constexpr std::string_view kVaryingHeaders[] = {"Idempotency-Key", "Publish-Deadline", "traceparent", "X-Request-ID"};
+
+bool isVaryingHeader(std::string_view name) {
+  return std::ranges::any_of(kVaryingHeaders, [name](auto each) { return sameWithoutCase(each, name); });
+}
+
+/// HeadParser accepts such a value as it is: there is no line break, and no whitespace to trim.
+bool isVisibleAscii(std::string_view value) {
+  return std::ranges::all_of(value, [](char c) { return c > ' ' && c < '\x7f'; });
 }
 
 }  // namespace
@@ -44,9 +65,26 @@ void LastPost::keep(std::string_view bytes, const Head& head) {
   behind_ = rest.substr(before_.size() + length.size());
   fields_ = static_cast<const HeadFields&>(head);
   lines_.clear();
+  varying_.clear();
   for (const auto& [name, value] : head.headers()) {
     lines_.push_back({place(name), name.size(), place(value), value.size()});
+    if (isVaryingHeader(name) && !value.empty() && isVisibleAscii(value)) varying_.push_back(lines_.back());
   }
+}
+
+bool LastPost::matches(std::string_view bytes, std::string_view kept, std::size_t offset) const {
+  if (bytes.size() < kept.size()) return false;
+  bool same = true;
+  for (const auto& line : varying_) {
+    if (line.value_at < offset || line.value_at >= offset + kept.size()) continue;
+    const std::size_t at = line.value_at - offset;
+    same &= beginsWith(bytes, kept.substr(0, at));
+    same &= isVisibleAscii(bytes.substr(at, line.value_size));
+    bytes.remove_prefix(at + line.value_size);
+    kept.remove_prefix(at + line.value_size);
+    offset += at + line.value_size;
+  }
+  return beginsWith(bytes, kept) && same;
 }
 
 std::size_t LastPost::recognise(std::string_view bytes, Head& into) const {
@@ -57,7 +95,10 @@ std::size_t LastPost::recognise(std::string_view bytes, Head& into) const {
     if (bytes[end] == '?' && mark == 0) mark = end;
   }
   const auto rest = bytes.substr(end);
-  if (!beginsWith(rest, before_)) return 0;
+  const auto starts_with = [this](std::string_view text, std::string_view kept, std::size_t offset) {
+    return varying_.empty() ? beginsWith(text, kept) : matches(text, kept, offset);
+  };
+  if (!starts_with(rest, before_, 0)) return 0;
   std::size_t digits = 0;
   std::uint64_t length = 0;
   for (const char c : rest.substr(before_.size(), kMaxDigits)) {
@@ -65,7 +106,7 @@ std::size_t LastPost::recognise(std::string_view bytes, Head& into) const {
     length = length * 10 + static_cast<std::uint64_t>(c - '0');
     ++digits;
   }
-  if (digits == 0 || !beginsWith(rest.substr(before_.size() + digits), behind_)) return 0;
+  if (digits == 0 || !starts_with(rest.substr(before_.size() + digits), behind_, before_.size())) return 0;
 
   into.clear();
   static_cast<HeadFields&>(into) = fields_;

@@ -10,8 +10,9 @@
 namespace sse::http {
 
 /// Caches the most recent POST request head (request line and headers) to avoid parsing it again. Publishers typically
-/// repeat the same headers, changing only the path and `Content-Length`. A head that differs in any other way must go
-/// through HeadParser. Owned by a server and used on its loop.
+/// repeat the same headers, changing only the path, `Content-Length`, and per-request values of a fixed size such as
+/// `Idempotency-Key`. A head that differs in any other way must go through HeadParser. Owned by a server and used on
+/// its loop.
 ///
 /// Invariant: when `recognise` matches a head, its result is the same as HeadParser's.
 class LastPost {
@@ -33,10 +34,14 @@ class LastPost {
     std::size_t value_size;
   };
 
+  /// Returns true if `bytes` starts with `kept`, apart from per-request values. `kept` is the cached text at `offset`.
+  [[nodiscard]] bool matches(std::string_view bytes, std::string_view kept, std::size_t offset) const;
+
   std::string before_;  ///< from the end of the target to the length's digits; empty if nothing is cached
   std::string behind_;  ///< everything after the length's digits
   std::vector<Line> lines_;
-  HeadFields fields_;  ///< parsed fields of the cached head; `recognise` replaces their string views
+  std::vector<Line> varying_;  ///< those of `lines_` that have per-request values
+  HeadFields fields_;          ///< parsed fields of the cached head; `recognise` replaces their string views
 };
 
 }  // namespace sse::http

@@ -42,6 +42,8 @@ constexpr std::array kEnds = {
     std::pair{" HTTP/1.0\r\ncontent-length:", " \r\nEmpty:\r\nBlank:  \r\nAuthorization: Bearer 12\r\n\r\n"},
     std::pair{" HTTP/1.1\r\nEmpty:\r\nHost: a\r\nContent-Length:\t",
               "\r\nConnection: close, upgrade\r\nUpgrade: x\r\nExpect: 100-continue\r\nContent-Encoding: x\r\n\r\n"},
+    std::pair{" HTTP/1.1\r\nHost: a\r\nIdempotency-Key: key-1\r\ntraceparent:\r\nContent-Length: ",
+              "\r\npublish-deadline:123 \r\nAuthorization: Bearer 12\r\nX-Request-ID: a\r\n\r\n"},
 };
 
 TEST_CASE("a POST with the lines of the last one is recognised, whatever its path and length") {
@@ -59,12 +61,25 @@ TEST_CASE("a POST with the lines of the last one is recognised, whatever its pat
   }
 }
 
+TEST_CASE("a POST with another idempotency key and deadline is recognised, but not one with another token") {
+  const auto head = [](const std::string& key, const std::string& deadline, const std::string& token) {
+    return "POST /a HTTP/1.1\r\nHost: a\r\nIdempotency-Key: " + key +
+           "\r\nContent-Length: 1\r\nAuthorization: " + token + "\r\nPublish-Deadline: " + deadline + "\r\n\r\n";
+  };
+  LastPost last;
+  REQUIRE_FALSE(parsed(head("key-1", "100", "a"), &last).empty());
+  CHECK(recognised(last, head("key-2", "200", "a")) == parsed(head("key-2", "200", "a")));
+  CHECK(recognised(last, head("key-2", "200", "b")).empty());
+  CHECK(recognised(last, head("key-10", "200", "a")).empty());
+  CHECK(recognised(last, head("k\r\nA:", "200", "a")).empty());
+}
+
 TEST_CASE("of a head that is changed at random, nothing is recognised that the parser reads otherwise") {
   std::mt19937 random(1);
   constexpr std::string_view kBytes("0123456789 \t\r\n:#?/,+-aP\x7f\x80\xff\0", 27);
   LastPost last;
   int found = 0;
-  for (int i = 0; i < 30'000; ++i) {
+  for (int i = 0; i < 40'000; ++i) {
     const auto& [before, behind] = kEnds.at(static_cast<std::size_t>(i) / 10'000);
     auto bytes = std::string("POST /publish/a") + before + "12" + behind;
     if (i % 2 == 0) parsed(bytes, &last);
@@ -76,7 +91,7 @@ TEST_CASE("of a head that is changed at random, nothing is recognised that the p
     found += known.empty() ? 0 : 1;
     if (!known.empty()) REQUIRE(known == truth);
   }
-  CHECK(found > 3000);
+  CHECK(found > 4000);
 }
 
 }  // namespace
