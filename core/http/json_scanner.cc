@@ -1,5 +1,6 @@
 #include "http/json_scanner.h"
 
+#include <array>
 #include <bit>
 #include <cstring>
 
@@ -19,8 +20,18 @@ std::uint64_t specialBytes(std::uint64_t word) {
   return (zero(word ^ (kOnes * '"')) | zero(word ^ (kOnes * '\\')) | control | word) & kHighs;
 }
 
-/// Passes over plain string characters, eight at a time. Some may be left.
+/// Passes over plain string characters, sixteen or eight at a time. Some may be left.
 const char* skipPlain(const char* at, const char* end) {
+  using Bytes = signed char __attribute__((vector_size(16)));
+  for (; std::endian::native == std::endian::little && end - at >= 16; at += 16) {
+    Bytes bytes{};
+    std::memcpy(&bytes, at, sizeof bytes);
+    const auto special = (bytes < ' ') | (bytes == '"') | (bytes == '\\');  // bytes outside ASCII are negative
+    std::array<std::uint64_t, 2> halves{};
+    std::memcpy(halves.data(), &special, sizeof halves);
+    if (halves[0] != 0) return at + std::countr_zero(halves[0]) / 8;
+    if (halves[1] != 0) return at + 8 + std::countr_zero(halves[1]) / 8;
+  }
   for (; end - at >= 8; at += 8) {
     std::uint64_t word = 0;
     std::memcpy(&word, at, sizeof word);

@@ -43,6 +43,7 @@ std::string_view takePart(std::string_view& text, char separator) {
 
 MediaType mediaType(std::string_view content_type) {
   if (content_type.empty()) return MediaType::None;
+  if (content_type == "application/json") return MediaType::Json;  // most publishes
   const auto type = trimmed(content_type.substr(0, content_type.find(';')));
   for (const auto& [name, media] : kTypes) {
     // Nearly all clients write it like this.

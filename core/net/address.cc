@@ -51,10 +51,13 @@ std::string addressText(const Address& address) {
   // Each publish asks for its sender's address, and inet_ntop() would take a tenth of a publish's instructions.
   char* at = text.data();
   for (auto byte = address.begin() + 12; byte != address.end(); ++byte) {
-    if (at != text.data()) *at++ = '.';
-    at = std::to_chars(at, text.data() + text.size(), static_cast<unsigned char>(*byte)).ptr;
+    const unsigned number = static_cast<unsigned char>(*byte);
+    if (number >= 100) *at++ = static_cast<char>('0' + number / 100);
+    if (number >= 10) *at++ = static_cast<char>('0' + number / 10 % 10);
+    *at++ = static_cast<char>('0' + number % 10);
+    *at++ = '.';
   }
-  return {text.data(), at};
+  return {text.data(), at - 1};
 }
 
 Address countedAddress(const Address& address) {

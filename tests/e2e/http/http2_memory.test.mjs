@@ -34,7 +34,7 @@ async function openHttp2(stage, target) {
 /** Returns the bytes per user after each has connected twice, and whether this system allows comparing them. */
 async function measure(stage, open) {
   const { node, certificate, metric } = await tlsNode(stage, { http: { threads: 1 } });
-  const target = { address: '127.0.0.1', port: node.port, tls: { ca: readFileSync(certificate) } };
+  const target = { address: '127.0.0.1', port: node.port, tls: { ca: readFileSync(certificate), ecdhCurve: 'X25519' } };
   const openGroup = () => Promise.all(Array.from({ length: group }, () => open(stage, target)));
   await openGroup(); // The first connections also allocate what all of them share.
   const before = procField(node, 'smaps_rollup', 'Anonymous');
