@@ -116,6 +116,18 @@ export class Proxy {
     };
   }
 
+  /** Discards a client's data on an existing connection, starting with the chunk that contains `text`. */
+  dropRequestsFrom(text) {
+    for (const [from, to] of this.#pairs) {
+      let isDropping = false;
+      from.unpipe(to).on('data', (chunk) => {
+        isDropping ||= chunk.includes(text);
+        if (!isDropping) to.write(chunk);
+      });
+      from.resume();
+    }
+  }
+
   restore() {
     this.#open = true;
     this.#obstacle = undefined;

@@ -93,7 +93,9 @@ const large = exportText(many(20_000, (i) => event(`c/${i % 50}`, String(i).padE
 async function importUntilKilled(stage, node, path) {
   const { transport } = node.config;
   if (transport === 'disk') return importInto(node, path, [], { prefix: ['prlimit', '--fsize=1000000', '--core=0'] });
-  const port = Number(node.config[transport].servers[0].split(':')[1]);
+  const option = transport === 'postgres' ? 'url' : 'servers';
+  const direct = String(node.config[transport][option]);
+  const port = Number(direct.match(/:(\d+)/)[1]);
   let bytes = 0;
   const proxy = createServer((client) => {
     const server = connect(port, '127.0.0.1');
@@ -104,8 +106,8 @@ async function importUntilKilled(stage, node, path) {
   });
   stage.defer(() => proxy.close());
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
-  const address = `127.0.0.1:${proxy.address().port}`;
-  const program = new Program(['import', path, '-c', node.file, `--${transport}.servers`, address]);
+  const address = direct.replace(`:${port}`, `:${proxy.address().port}`);
+  const program = new Program(['import', path, '-c', node.file, `--${transport}.${option}`, address]);
   stage.defer(() => program.signal('SIGKILL'));
   return { ...(await program.exited), output: program.output };
 }

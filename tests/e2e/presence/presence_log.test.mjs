@@ -194,8 +194,9 @@ const losses = {
     return () => user('~*');
   },
   postgres: async (server) => {
-    await server.sql('CREATE RULE lose AS ON INSERT TO sse_log_notices DO INSTEAD NOTHING');
-    return () => server.sql('DROP RULE lose ON sse_log_notices');
+    await server.sql(`CREATE FUNCTION lose() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+      CREATE TRIGGER lose BEFORE INSERT ON sse_log_notices FOR EACH ROW EXECUTE FUNCTION lose()`);
+    return () => server.sql('DROP TRIGGER lose ON sse_log_notices');
   },
 };
 for (const transport of selectTransports({ hasServer: true })) {

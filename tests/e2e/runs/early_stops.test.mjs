@@ -16,7 +16,9 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
       } = await startWithCutOff(stage, transport);
       assert.equal((await stop(a, 'c', 'stopped&run=r')).status, 202);
 
-      proxy.delayRequests();
+      // PostgreSQL sends the run's start only in response to a request.
+      if (transport.plugin === 'postgres') proxy.dropRequestsFrom('sse_log_append');
+      else proxy.delayRequests();
       const writer = new Put(stage, b, '/publish/c?run=r&writer_timeout=1h');
       await until('the End is on its way', async () => (await a.metric('sse_log_waiting')) > 0);
       proxy.cut();

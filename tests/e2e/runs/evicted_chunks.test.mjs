@@ -33,7 +33,9 @@ async function writeAndEvict(stage, nodes) {
       await publishOther(node, 'x'.repeat(100_000));
       await follower.next();
     }
-    return !(await exported(node)).text.includes(first);
+    // Eviction can run in the background. Until it has, the export fails because it finds an open run.
+    const file = await exported(node).catch(() => undefined);
+    return file && !file.text.includes(first);
   };
   await until('the chunk is evicted', isEvicted, 40_000);
   follower.close();
