@@ -280,7 +280,8 @@ BEGIN
     PERFORM sse_log_lock(0);
     newest = sse_log_check(token, reached);
     stored_at = clock_timestamp();
-    NOTIFY sse_log;
+    -- A full notification queue would fail the commit. Reading its usage also frees what all listeners have received.
+    IF pg_notification_queue_usage() < 0.9 THEN NOTIFY sse_log; END IF;
     IF cardinality(notices) > 0 THEN
       newest_notice = coalesce((SELECT number FROM sse_log_notices ORDER BY number DESC LIMIT 1), 0);
       DELETE FROM sse_log_notices

@@ -64,7 +64,8 @@ void Wakeups::decide(bool can_listen) {
   const auto on_failure = [this](const SqlError& error) {
     if (!error.state.empty()) reportPolling("LISTEN has failed: " + error.message);
   };
-  link_.send({{Statement{"LISTEN sse_log"}}, on_listening, on_failure});
+  // A backend that cannot send notifications to a suspended node blocks vacuum, so the server must disconnect it.
+  link_.send({{Statement{"SET tcp_user_timeout = '30s'"}, Statement{"LISTEN sse_log"}}, on_listening, on_failure});
 }
 
 void Wakeups::reportPolling(const std::string& why) {

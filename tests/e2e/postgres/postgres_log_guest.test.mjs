@@ -10,6 +10,10 @@ import { pause, until } from '../../harness/wait.mjs';
 
 const connect = (stage, { port }) => new Database(port, 'postgres').session(stage);
 
+/** The server must log its statements. */
+const untilListening = (server) =>
+  until('the node listens', () => /LISTEN sse_log[^]*FROM sse_log_feed/.test(server.program.output));
+
 /** Holds a snapshot and the locks of pg_dump until the test ends. */
 async function beginDump(stage, server, tables) {
   const session = await connect(stage, server);
@@ -52,7 +56,7 @@ describe('guest', { concurrency: 2 }, () => {
     const server = await startLogServer(stage, ['log_statement=all', 'autovacuum=off']);
     const node = await stage.node(logConfig(logUrl(server)));
     await send(node, 1);
-    await until('the node listens', () => /LISTEN sse_log[^]*FROM sse_log_feed/.test(server.program.output));
+    await untilListening(server);
     const nextTransaction = () => server.sql('SELECT pg_snapshot_xmax(pg_current_snapshot())');
     const countCalls = () => server.program.output.match(/SELECT \* FROM sse_log_/g).length;
 
@@ -77,6 +81,27 @@ describe('guest', { concurrency: 2 }, () => {
     assert.doesNotMatch(server.program.output, /LISTEN sse_log$/m);
   });
 
+  logTest('events are stored and delivered without NOTIFY while its queue is almost full', async (stage) => {
+    const server = await startLogServer(stage);
+    // Before PostgreSQL 17, the queue's size is fixed at 8 GB, so the test replaces the function that measures it.
+    await server.sql(`CREATE TABLE queue AS SELECT 0.95::float8 AS usage; GRANT SELECT ON queue TO ${user};
+      ALTER FUNCTION pg_notification_queue_usage RENAME TO real_queue_usage;
+      CREATE FUNCTION pg_notification_queue_usage() RETURNS float8 LANGUAGE sql AS 'TABLE queue'`);
+    const listener = await connect(stage, server);
+    const notified = [];
+    listener.on('notification', ({ channel }) => notified.push(channel));
+    await listener.query('LISTEN sse_log; LISTEN emptied');
+    const node = await stage.node(logConfig(logUrl(server)));
+    const reader = await stage.subscribe(node, '/subscribe/c');
+
+    await send(node, 1);
+    assert.deepEqual(await reader.take(1), ['1']);
+    await listener.query('UPDATE queue SET usage = 0; NOTIFY emptied');
+    await send(node, 2);
+    await until('appends notify again', () => notified.includes('sse_log'));
+    assert.equal(notified[0], 'emptied');
+  });
+
   logTest('a node that is suspended during an append does not keep the lock', async (stage) => {
     const server = await startLogServer(stage);
     const config = logConfig(logUrl(server));
@@ -91,4 +116,26 @@ describe('guest', { concurrency: 2 }, () => {
     };
     await Promise.all([send(suspended, 'x'.repeat(200_000)), publishWhileSuspended()]);
   });
+
+  logTest(
+    'a suspended node that receives many notifications does not block vacuum indefinitely',
+    async (stage) => {
+      const server = await startLogServer(stage, ['log_statement=all']);
+      const node = await stage.node(logConfig(logUrl(server)));
+      await untilListening(server);
+      await node.program.freeze();
+      stage.defer(() => node.program.signal('SIGCONT'));
+      await server.sql("SELECT count(pg_notify('sse_log', n || repeat('x', 7000))) FROM generate_series(1, 5000) n");
+      const holdsSnapshot = `EXISTS (SELECT FROM pg_stat_activity
+        WHERE usename = '${user}' AND wait_event = 'ClientWrite' AND backend_xmin IS NOT NULL)`;
+      await untilSql(server, holdsSnapshot);
+      await until(
+        'the server disconnects the node',
+        () => /connection to client lost/.test(server.program.output),
+        90_000,
+      );
+      await untilSql(server, `NOT ${holdsSnapshot}`);
+    },
+    !process.env.SSE_WHOLE && 'takes over 30 seconds; set SSE_WHOLE=1',
+  );
 });
