@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { GuideProject } from '../../harness/guide_project.mjs';
 import { publishAll } from '../../harness/http.mjs';
+import { PgBouncer } from '../../harness/pgbouncer.mjs';
+import { Database } from '../../harness/postgres.mjs';
 import { PostgresServer } from '../../harness/postgres_server.mjs';
 import { scenario } from '../../harness/stage.mjs';
 
@@ -24,7 +26,12 @@ scenario(
     const reader = await stage.subscribe(await startNode(urlOf('nodes')), '/subscribe/news', { lastEventId });
     assert.deepEqual(await reader.take(1), ['2']);
 
+    // A pooler gives the same server connection to its next client, so the command must not leave settings behind.
+    const pooler = await PgBouncer.start(stage, server, { user: 'app', database: 'shop' });
+    const pooled = new Database(pooler.port, 'shop');
+    guide.save('postgres-url', `${pooled.url}\n`);
     await guide.shell(guide.code('CREATE SCHEMA'));
+    assert.deepEqual(await pooled.query('SELECT current_schema'), [{ current_schema: 'public' }]);
     const separate = await startNode(`${urlOf('app')}?${guide.code('schema=')}`);
     await publishAll(separate, '/publish/news', ['separate']);
     await publishAll(guide.node, '/publish/news', [3]);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { range } from '../../harness/disk.mjs';
+import { contentOf, durable, expect, offsetOf } from '../../harness/durable.mjs';
 import { call, publish } from '../../harness/http.mjs';
 import { assertHistory, logConfig, logTest, send, sendBatch, untilSql } from '../../harness/postgres_log.mjs';
 import { logUrl, startLogServer } from '../../harness/postgres_storage.mjs';
@@ -58,6 +59,24 @@ describe('storage', { concurrency: 2 }, () => {
     assert.equal(await server.sql('SELECT min(number), count(*) FROM sse_log_notices'), '9001|1000');
     await server.sql("UPDATE sse_log_notices SET at = at - interval '1 hour'");
     await untilSql(server, 'count(*) = 1 FROM sse_log_notices');
+  });
+
+  logTest('after a crash, old offsets of a Durable Stream return 410, and its content is complete', async (stage) => {
+    const server = await startLogServer(stage);
+    const node = await stage.node(durable(logConfig(logUrl(server))));
+    await expect(201, node, 'PUT', 's', 'a');
+    const offset = offsetOf(await expect(204, node, 'POST', 's', 'b'));
+    await server.kill();
+    await server.start();
+    await node.logged(/postgres-log-back/);
+    // The response shows that the node has applied everything before this event, including the gap.
+    await send(node, 1);
+
+    await expect(410, node, 'GET', `s?offset=${offset}`);
+    await expect(204, node, 'POST', 's', 'c');
+    assert.equal(await contentOf(node, 's'), 'abc');
+    await node.restart();
+    assert.equal(await contentOf(node, 's'), 'abc');
   });
 
   const removals = {
