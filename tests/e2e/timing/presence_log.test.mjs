@@ -52,7 +52,8 @@ for (const transport of selectTransports({ hasServer: true })) {
       const ann = await stage.subscribe(nodes[0], watchingAs('ann'));
       await stage.subscribe(nodes[1], as('bob'));
       await agree(nodes, ['ann', 'bob']);
-      await server.kill();
+      // After a crash, PostgreSQL would add a gap to the stream.
+      await (transport.plugin === 'postgres' ? server.stop() : server.kill());
       await pause(15000);
       await stage.subscribe(nodes[1], as('cid'));
       await pause(15000);
