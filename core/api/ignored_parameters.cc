@@ -5,6 +5,7 @@
 
 #include "api/client_kind.h"
 #include "api/publish/run_name.h"
+#include "http/uri.h"
 #include "sse/form.h"
 #include "sse/header.h"
 

@@ -117,7 +117,8 @@ void LogPages::newest(std::uint64_t head, std::function<void(std::optional<std::
     if (head > names_.base()) return done(head);
     reaches(head + 1, [head, done](bool reached) { done(reached ? head + 1 : head); });
   };
-  add({.wanted = {{std::string(kEveryChannel)}, head, kNever},
+  Wanted wanted{{std::string(kEveryChannel)}, head, kNever};
+  add({.wanted = std::move(wanted),
        .done = {std::move(report)},
        .last = 1,
        .timeout = kCatchUpTimeout,
@@ -129,7 +130,8 @@ void LogPages::probe(std::uint64_t head, std::function<void(std::optional<std::u
     if (page.failed) return done(std::nullopt);
     done(page.upto > names_.base() ? page.upto + 1 : head);
   };
-  add({.wanted = {{std::string(kEveryChannel)}, head, kNever},
+  Wanted wanted{{std::string(kEveryChannel)}, head, kNever};
+  add({.wanted = std::move(wanted),
        .done = {std::move(report)},
        .last = 1,
        .counted = false,
@@ -140,7 +142,8 @@ void LogPages::begins(std::uint64_t known, std::uint64_t head, std::function<voi
   auto report = [known, done = std::move(done)](const Page& page) {
     done(page.failed ? known : std::max(known, page.lost));
   };
-  add({.wanted = {{kEmptyChannel}, known, head}, .done = {std::move(report)}, .counted = false});
+  Wanted wanted{{kEmptyChannel}, known, head};
+  add({.wanted = std::move(wanted), .done = {std::move(report)}, .counted = false});
 }
 
 void LogPages::keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done,

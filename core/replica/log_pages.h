@@ -73,10 +73,8 @@ class LogPages {
   /// Like `read`, but reads a page of everything in the log between two positions, including deletions and lost
   /// ranges. [any]
   void readAll(std::uint64_t after, std::uint64_t until, std::function<void(const Page&)> done) {
-    add({.wanted = {{std::string(kEveryChannel)}, after, until},
-         .done = {std::move(done)},
-         .unfiltered = true,
-         .max_wait = kMaxStreamWait});
+    Wanted wanted{{std::string(kEveryChannel)}, after, until};
+    add({.wanted = std::move(wanted), .done = {std::move(done)}, .unfiltered = true, .max_wait = kMaxStreamWait});
   }
   /// Reports the position just before the last `count` events of `channels`, or nullopt if the log cannot be queried.
   /// `head` is the journal's newest position. [any]

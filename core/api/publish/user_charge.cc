@@ -31,10 +31,9 @@ std::optional<UserCharge::Rejection> UserCharge::raiseTo(std::uint64_t cost) {
   }
   if (!std::exchange(has_waited_, true)) parts_.counters.limited_user_rate.add();
   const auto seconds = std::to_string(outcome.seconds);
-  return Rejection{
-      {Code::LimitReached,
-       expected + "per second (limits.user_rate), counting each KiB as an event; retry in " + seconds + " s"},
-      seconds};
+  Error error{Code::LimitReached,
+              expected + "per second (limits.user_rate), counting each KiB as an event; retry in " + seconds + " s"};
+  return Rejection{std::move(error), seconds};
 }
 
 void UserCharge::restart() {
