@@ -176,6 +176,7 @@ RowResult measureServer(const Server& model, const Tls* tls, const Sizes& sizes,
   app.set("broadcast_us", app.broadcast(*server, kBroadcasts));
   app.set("bytes", bytes_per_user());
   app.publishPrivateEvents(*server, app.everyone());
+  ::sleep(1);  // Nchan can send an event again to a subscriber who connects within the same second
   app.set("reconnect_us", app.connect(app.shuffled(app.everyone()), *server));
   app.broadcast(*server, 1);
   app.set("churn_bytes", bytes_per_user());
