@@ -117,9 +117,9 @@ describe('guest', { concurrency: 2 }, () => {
     await Promise.all([send(suspended, 'x'.repeat(200_000)), publishWhileSuspended()]);
   });
 
-  logTest(
-    'a suspended node that receives many notifications does not block vacuum indefinitely',
-    async (stage) => {
+  // This waits for the server's timeout of 30 seconds, so it belongs to the suite `long`.
+  if (process.env.SSE_WHOLE) {
+    logTest('a suspended node that receives many notifications does not block vacuum indefinitely', async (stage) => {
       const server = await startLogServer(stage, ['log_statement=all']);
       const node = await stage.node(logConfig(logUrl(server)));
       await untilListening(server);
@@ -135,7 +135,6 @@ describe('guest', { concurrency: 2 }, () => {
         90_000,
       );
       await untilSql(server, `NOT ${holdsSnapshot}`);
-    },
-    !process.env.SSE_WHOLE && 'takes over 30 seconds; set SSE_WHOLE=1',
-  );
+    });
+  }
 });
