@@ -50,12 +50,13 @@ async function bufferingProxy(stage, node, truncate = () => undefined) {
   return { port, requests };
 }
 
-/** A load balancer that sends a run's first request to `node`, and responds to the next ones with `problems` (409). */
+/** A load balancer that lets a run open at `node`, and responds to the next requests with `problems` (409). */
 function conflictingBalancer(stage, node, problems) {
   let count = 0;
   const handle = async (request, response) => {
     const body = Buffer.concat(await request.toArray());
-    const problem = problems[count++ - 1];
+    // The empty request that opens the run may time out and be retried. Only a chunk shows that it has succeeded.
+    const problem = (count > 0 || body.length > 0) && problems[count++];
     const result = problem ? { status: 409, body: JSON.stringify(problem) } : await forward(node, request, body);
     response.writeHead(result.status, { 'content-type': 'application/json' }).end(result.body);
   };
