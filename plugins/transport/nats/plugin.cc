@@ -757,5 +757,5 @@ constexpr sse::Option kOptions[] = {
 
 }  // namespace
 
-SSE_DEFINE_PLUGIN(sse::nats::Nats, sse::Kind::Transport, "nats", "0.3.0",
+SSE_DEFINE_PLUGIN(sse::nats::Nats, sse::Kind::Transport, "nats", "0.4.0",
                   "stores the events of all nodes in a NATS JetStream stream", kOptions);
