@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { PgBouncer } from './pgbouncer.mjs';
 import { PostgresServer, loopback } from './postgres_server.mjs';
 import { run } from './process.mjs';
+import { until } from './wait.mjs';
 
 /** @import { Host, Location } from './postgres_server.mjs' */
 /** @import { Stage } from './stage.mjs' */
@@ -43,6 +44,13 @@ export async function startLogServer(stage, settings, location) {
   return server;
 }
 
+/** Waits until no event is due for eviction by size. @param {PostgresServer} server @param {string} size */
+function evictedTo(server, size) {
+  const limit = `pg_size_bytes('${size.replace('iB', 'B')}')`;
+  const isWithinLimit = `SELECT max(total) - min(total) < ${limit} FROM sse_log WHERE number > 0`;
+  return until(`the event log has shrunk to ${size}`, async () => (await server.sql(isWithinLimit)) === 't', 30_000);
+}
+
 /**
  * @param {Stage} stage
  * @param {{ settings?: string[], pooled?: boolean }} [setup] `pooled` adds PgBouncer in transaction mode.
@@ -58,6 +66,7 @@ export async function startPostgresStorage(stage, { settings, pooled = process.e
     dropCopy: () => server.sql('DELETE FROM sse_log_values'),
     newEpoch: () => server.sql('UPDATE sse_log_meta SET epoch = DEFAULT'),
     countStored: async (word) => Number(await server.sql(`SELECT count(*) FROM sse_log WHERE body LIKE '%${word}%'`)),
+    evictedTo: (size) => evictedTo(server, size),
     server,
     pooler,
     optionsVia: (port) => ({ url: logUrl({ port }) }),

@@ -1,13 +1,6 @@
 // Events that were evicted from memory are replayed from the event log. Events that are gone are reported as a gap.
 import assert from 'node:assert/strict';
-import {
-  assertNothingMore,
-  guarantee,
-  nextGap,
-  publishBatch,
-  replicated,
-  subscribeOnEach,
-} from '../../harness/contract.mjs';
+import { assertNothingMore, guarantee, nextGap, publishBatch, subscribeOnEach } from '../../harness/contract.mjs';
 import { numbers, range } from '../../harness/disk.mjs';
 import { call, publish, publishAll } from '../../harness/http.mjs';
 import { publishLines } from '../../harness/redis_batches.mjs';
@@ -72,12 +65,14 @@ guarantee(
   'a subscriber that needs events beyond the retention limit receives a gap',
   async (stage, [a, b]) => {
     const count = 30;
-    const ids = await publishAll(
-      a,
-      '/publish/c',
-      range(1, count).map((number) => ({ number, padding })),
-    );
-    await replicated(stage, a, [b]);
+    const ids = [];
+    // A node that falls behind the eviction would send a gap on all channels, so each publish waits for `b`.
+    const follower = await stage.subscribe(b, '/subscribe/c');
+    for (const number of range(1, count)) {
+      ids.push(await publish(a, '/publish/c', { data: { number, padding } }));
+      await follower.next();
+    }
+    follower.close();
     await until(
       'the oldest events are evicted',
       async () => {

@@ -155,15 +155,17 @@ onEachStorage(
 
 withLogs(
   'a full log can be exported, with a gap where retention overtakes the export',
-  async (stage, start, _storage, transport) => {
+  async (stage, start, storage, transport) => {
     const node = await start({}, transport.retain('5MiB'));
     await publishLarge(node, ['first'], 600);
+    await storage.evictedTo?.('5MiB');
     const kept = eventsIn((await exported(node)).records, 'first');
     assert.ok(kept.length > 200 && kept.length < 600, `${kept.length} events`);
     assert.deepEqual(kept, numbers(601 - kept.length, 600));
 
     const download = await pausedExport(stage, node);
     await publishLarge(node, ['second'], 700);
+    await storage.evictedTo?.('5MiB');
     const { code, stdout, stderr } = await download.finish();
     assert.equal(code, 0, stderr);
     assert.match(stderr, /retention evicted about \d+% of the history/);

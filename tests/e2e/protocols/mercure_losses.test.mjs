@@ -36,11 +36,13 @@ for (const transport of selectTransports({ persistent: true })) {
   scenario(
     `${transport.name}: the header is \`earliest\` if the event log has evicted an update that the client needs`,
     async (stage) => {
-      const [node] = (await startCluster(stage, transport, smallHub)).nodes;
+      const { nodes, storage } = await startCluster(stage, transport, smallHub);
+      const [node] = nodes;
       const ids = await publishUpdates(node, 0, 5);
       assert.deepEqual(await resume(stage, node, 'a', ids[0]), { header: ids[0], first: 1 });
 
       ids.push(...(await publishUpdates(node, 6, 60)));
+      await storage.evictedTo?.(smallHub.retain);
       const hasEvicted = async () => (await resume(stage, node, 'a', ids[0])).first > 1;
       await until('the log has evicted updates', hasEvicted, 30_000);
       for (const when of ['before a restart', 'after a restart']) {

@@ -26,6 +26,7 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
     const {
       nodes: [current, behind],
       proxy,
+      storage,
     } = await startWithCutOff(stage, transport, { retain: '16MiB' });
     const stayed = await stage.subscribe(behind, '/subscribe/run');
     await put(current, '/publish/run?end=false&writer_timeout=5m', 'first');
@@ -33,6 +34,7 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
     proxy.cut();
     await append(current, 'second');
     for (let i = 0; i < 130; i += 1) await append(current, 'x'.repeat(200_000), 'busy');
+    await storage.evictedTo?.('16MiB');
     proxy.restore();
     await until('the gap for all channels', () => hasGap(stayed), 30_000);
     await expectGapAt(stage, behind);

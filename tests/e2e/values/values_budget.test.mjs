@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { startCluster } from '../../harness/cluster.mjs';
+import { publishLines } from '../../harness/redis_batches.mjs';
 import { reload } from '../../harness/reload.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { selectTransports } from '../../harness/transports.mjs';
-import { have, latest, post, remove, set, setMany } from '../../harness/values.mjs';
+import { have, latest, post, remove, set } from '../../harness/values.mjs';
 import { until } from '../../harness/wait.mjs';
 
 /** @typedef {import('../../harness/node.mjs').Node} Node */
@@ -39,7 +40,9 @@ for (const transport of selectTransports()) {
     async (stage) => {
       const { nodes } = await startCluster(stage, transport, { size: 2, config, retain: '1MiB' });
       const values = Object.fromEntries(Array.from({ length: count }, (_, i) => [`s/${i}`, 'x'.repeat(size)]));
-      await setMany(nodes[0], count, { text: 'x'.repeat(size) });
+      // If a batch were larger than the event log, its first events could be evicted before any node has read them.
+      const lines = Object.entries(values).map(([channel, text]) => ({ channel, text }));
+      while (lines.length > 0) await publishLines(nodes[0], lines.splice(0, 100));
       await have(nodes, values);
 
       for (const node of nodes) await reload(node, (options) => (options.latest = { budget: '1KiB' }));
