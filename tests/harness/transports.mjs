@@ -41,8 +41,8 @@ import { until } from './wait.mjs';
  * @property {() => unknown} [dropCopy] Deletes the saved copy of the current values.
  * @property {() => unknown} [newEpoch] Sets a new epoch, as the restore procedure does.
  * @property {(word: string) => number | Promise<number>} [countStored] Counts the stored events that contain `word`.
- * @property {(size: string) => Promise<unknown>} [evictedTo] If eviction runs on a timer: waits until a running node has
- *   applied its retention limit, which is `size`.
+ * @property {(size: string) => Promise<unknown>} [evictedTo] If eviction runs on a timer: waits until a running node
+ *   has applied its retention limit, which is `size`.
  * @property {any} [server] With `hasServer`: has `port`, `program`, `kill()` and `start()`.
  * @property {import('./pgbouncer.mjs').PgBouncer} [pooler] If present, the nodes connect to it instead of `server`.
  * @property {(port: number) => object} [optionsVia] With `hasServer`: the plugin options for connecting via a proxy.
