@@ -32,6 +32,7 @@ export class Site {
         return response.end(typeof token === 'function' ? await token() : token);
       }
       response.writeHead(200, { 'content-type': 'text/html' });
+      if (request.url === '/blank') return response.end('<!doctype html><title>blank</title>');
       response.end(head + page(site.module, channels, options));
     });
     await new Promise((done) => server.listen(0, '127.0.0.1', done));
@@ -83,6 +84,16 @@ class Tab {
     await until(`${wanted}`, all, slow).catch(async () => {
       throw new Error(`expected ${wanted.join()}, got ${(await this.got()).join()}`);
     });
+  }
+
+  /** Navigates to an empty page. The old page can outlive the navigation, so this also waits for its `pagehide`. */
+  async leave() {
+    await this.page.evaluate(() => {
+      sessionStorage.removeItem('hasLeft');
+      globalThis.addEventListener('pagehide', () => sessionStorage.setItem('hasLeft', 'true'));
+    });
+    await this.page.goto(new URL('/blank', this.page.url()).href);
+    await until('the old page is hidden', () => this.page.evaluate(() => sessionStorage.getItem('hasLeft')), slow);
   }
 
   async reload() {

@@ -55,19 +55,21 @@ export function tabsCases(name, browser) {
     await publishAll(node, '/publish/news', [1, 2]);
     for (const tab of [reading, other]) await tab.gets([1, 2]);
     for (const tab of [other, reading]) {
-      await tab.page.goto('about:blank');
+      await tab.leave();
       await publishAll(node, '/publish/news', [3, 4]);
       await tab.page.goto(site.origin);
       await tab.gets([3, 4]);
       await publish(node, '/publish/news', { data: 5 });
       await tab.gets([3, 4, 5]);
+      // A tab that catches up with its own request can be ahead of the leader, which leaves next.
+      if (tab === other) await reading.gets([1, 2, 3, 4, 5]);
     }
     await other.gets([3, 4, 5, 3, 4, 5]);
     await other.close();
     // Let the last tab take over first. Otherwise its request starts while the browser is unloading the page.
     await publish(node, '/publish/news', { data: 6 });
     await reading.gets([3, 4, 5, 6]);
-    await reading.page.goto('about:blank');
+    await reading.leave();
     await until('nobody reads', async () => (await subscribers(node)) === 0, 20000);
     await publish(node, '/publish/news', { data: 7 });
     await reading.page.goto(site.origin);
@@ -78,7 +80,7 @@ export function tabsCases(name, browser) {
     const node = await stage.node(cors);
     const site = (await Site.open(stage, { options: "{ client: 'me' }" })).from(node.port);
     const [reading, other] = [await site.tab(browser), await site.tab(browser)];
-    await other.page.goto('about:blank');
+    await other.leave();
     await publish(node, '/channel/news/client/me', { data: 1 });
     await reading.gets([1]);
     await other.page.goto(site.origin);

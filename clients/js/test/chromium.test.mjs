@@ -16,6 +16,7 @@ import { nodeWithUsers } from './users.mjs';
 const { chromium } = browsers;
 const cors = { http: { cors: { enabled: true } }, stream: { retry: '100ms' } };
 const test = (what, body) => scenario(what, body, { seconds: 90 });
+const holds = (page, condition) => until(condition, () => page.evaluate(condition), 20000);
 after(() => chromium.quit());
 
 test('a frozen tab passes the turn on, and has missed nothing when it resumes', async (stage) => {
@@ -23,7 +24,10 @@ test('a frozen tab passes the turn on, and has missed nothing when it resumes', 
   const site = (await Site.open(stage)).from(node.port);
   const [behind, front] = [await site.tab(chromium), await site.tab(chromium)];
   const devTools = await behind.page.createCDPSession();
+  await behind.page.evaluate("document.addEventListener('freeze', () => (window.isFrozen = true))");
   await devTools.send('Page.setWebLifecycleState', { state: 'frozen' });
+  // The command returns before the renderer has frozen the page.
+  await holds(behind.page, 'window.isFrozen');
   await publish(node, '/publish/news', { data: 1 });
   await front.gets([1]);
   assert.deepEqual(await behind.got(), []);
@@ -41,7 +45,7 @@ test('after a reload a run is read from its beginning, and another channel from 
   await tab.gets(['one']);
   await publish(node, '/publish/news', { data: 1 });
   await tab.gets(['one', 1]);
-  await tab.page.goto('about:blank');
+  await tab.leave();
   await publish(node, '/publish/news', { data: 2 });
   await writer.finish('two\n');
   await tab.page.goto(site.origin);
@@ -57,7 +61,6 @@ async function pageAt(stage, node) {
 }
 
 const signIn = (page, token) => page.evaluate(`document.cookie = 'access_token=${token}; max-age=${token ? 600 : 0}'`);
-const holds = (page, condition) => until(condition, () => page.evaluate(condition), 20000);
 
 test("the next user does not read by the stream of the last one's tab", async (stage) => {
   const { node, tokenOf, backend } = await nodeWithUsers(stage);
