@@ -27,6 +27,9 @@ export class ConsolePage {
     }
     made.#watch(origin);
     await made.page.goto(`${origin}/console`);
+    // The first poll changes the layout, and subscribes to whatever the channel field holds, even while a test types.
+    // A `seen` page is in the background, and gets no keys or clicks.
+    if (!seen) await until('the first poll ends', () => made.page.evaluate('poll.turn > 0'), slow);
     return made;
   }
 

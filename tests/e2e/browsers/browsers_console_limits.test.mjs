@@ -234,6 +234,7 @@ scenario(
     const boxOf = (selector) => shown.page.$eval(selector, (element) => element.getBoundingClientRect().toJSON());
     for (let width = 320; width <= 1280; width += 80) {
       await shown.page.setViewport({ width, height: 900 });
+      await until('the page is resized', () => shown.page.evaluate(`innerWidth === ${width}`), slow);
       const [button, form] = [await boxOf('#access summary'), await boxOf('#access-form')];
       assert.ok(form.left >= 0 && form.right <= width, `${form.left} to ${form.right} of ${width} px`);
       assert.ok(form.top >= button.bottom + 4, `no room for the button's focus ring at ${width} px`);
