@@ -6,6 +6,7 @@ import { after } from 'node:test';
 import { join } from 'node:path';
 import { browsers, usesBrowser } from '../../harness/clients.mjs';
 import { balancer, hub, hubConfig, hubNodes, legacyToken, post, signed } from '../../harness/mercure.mjs';
+import { delayListsUntilReplicated } from '../../harness/mercure_pages.mjs';
 import { root } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
@@ -92,18 +93,19 @@ scenario(
     };
     const nodes = await hubNodes(stage, 3, hubConfig({ mercure: { subscriptions: true } }));
     const port = await balancer(stage, () => nodes, page);
-    const enter = async (name) => {
+    const enter = async (name, memberCount) => {
       const opened = await browsers.chromium.page();
       stage.defer(() => opened.isClosed() || opened.close());
       await opened.goto(`http://127.0.0.1:${port}/?name=${name}`);
+      await delayListsUntilReplicated(opened, nodes, memberCount);
       await opened.evaluate(watchRoom, hub);
       return opened;
     };
     const shows = (at, names) =>
       until(`a page shows ${names}`, () => at.evaluate((all) => globalThis.names === all, names), 15000);
-    const ann = await enter('ann');
+    const ann = await enter('ann', 1);
     await shows(ann, 'ann');
-    const bob = await enter('bob');
+    const bob = await enter('bob', 2);
     for (const each of [ann, bob]) await shows(each, 'ann,bob');
     await bob.close();
     await shows(ann, 'ann');

@@ -6,6 +6,7 @@ import { browsers } from '../../harness/clients.mjs';
 import { startCluster } from '../../harness/cluster.mjs';
 import { hubConfig } from '../../harness/mercure.mjs';
 import { Application } from '../../harness/mercure_laravel.mjs';
+import { delayListsUntilReplicated } from '../../harness/mercure_pages.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { selectTransports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
@@ -53,10 +54,11 @@ for (const [name, { nodes, skip }] of Object.entries(hubs)) {
       const config = hubConfig({ mercure: { subscriptions: true, anonymous: false } });
       const application = await Application.start(stage);
       application.nodes = await nodes(stage, config, application);
-      const enter = async (user, guarded) => {
+      const enter = async (user, guarded, memberCount) => {
         const page = await browsers.chromium.page();
         stage.defer(() => page.isClosed() || page.close());
         await page.goto(`${application.url}/page/${user}`);
+        await delayListsUntilReplicated(page, application.nodes, memberCount);
         await page.evaluate(join, application.hub, guarded);
         return page;
       };
@@ -66,9 +68,13 @@ for (const [name, { nodes, skip }] of Object.entries(hubs)) {
         await until('the page sees it', () => same().catch(() => false), 15000).catch(same);
       };
       const inRooms = (...what) => Object.fromEntries(rooms.map((room) => [room, what]));
-      const [visitor, ann] = [await enter('visitor', []), await enter('ann', rooms)];
+      const visitor = await enter('visitor', [], 0);
+      // The pages share their cookies, so each must have subscribed before the next one logs in.
+      const streams = () => Promise.all(application.nodes.map((node) => node.metric('sse_stream_subscribers')));
+      await until('the visitor has subscribed', async () => (await streams()).includes(1), 15000);
+      const ann = await enter('ann', rooms, 1);
       await sees(ann, inRooms('here ann'));
-      const bob = await enter('bob', rooms);
+      const bob = await enter('bob', rooms, 2);
       await sees(bob, inRooms('here ann,bob'));
       await sees(ann, inRooms('here ann', 'joining bob'));
       for (const channel of ['news', 'private-orders', ...rooms.map((room) => `presence-${room}`)]) {
@@ -77,6 +83,8 @@ for (const [name, { nodes, skip }] of Object.entries(hubs)) {
       }
       const told = { news: ['told hello'], orders: ['told hello'] };
       await sees(bob, { ...inRooms('here ann,bob', 'told hello'), ...told });
+      // The relay does not order the events of different nodes, so Bob's departure could overtake the broadcasts.
+      await sees(ann, { ...inRooms('here ann', 'joining bob', 'told hello'), ...told });
       await bob.close();
       await sees(ann, { ...inRooms('here ann', 'joining bob', 'told hello', 'leaving bob'), ...told });
       await sees(visitor, { news: ['told hello'] });

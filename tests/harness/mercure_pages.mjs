@@ -1,0 +1,27 @@
+// Helpers for pages that read the subscription lists of a Mercure hub.
+import { call } from './http.mjs';
+import { legacyToken } from './mercure.mjs';
+import { bearer } from './tokens.mjs';
+import { until } from './wait.mjs';
+
+/**
+ * Delays the page's requests for a subscription list until every node has at least `count` entries in that list.
+ * Subscriptions replicate asynchronously, so a load balancer could otherwise pick a node that lacks the newest ones.
+ */
+export async function delayListsUntilReplicated(page, nodes, count) {
+  const headers = bearer(legacyToken([], ['*']));
+  await page.exposeFunction('waitForReplication', async (path) => {
+    for (const node of nodes) {
+      const listed = async () => (await call(node, 'GET', path, { headers })).json().subscriptions.length;
+      await until(`${path} is replicated`, async () => (await listed()) >= count);
+    }
+  });
+  await page.evaluate(() => {
+    const send = fetch;
+    globalThis.fetch = async (url, init) => {
+      const { pathname } = new URL(url, globalThis.location.href);
+      if (pathname.includes('/subscriptions/')) await globalThis.waitForReplication(pathname);
+      return send(url, init);
+    };
+  });
+}
