@@ -55,6 +55,8 @@ const scenarios = {
     site.open().send('q');
     const response = await site.response(0);
     response.say(start('a'), words('one'));
+    // A response that ends before the tab's first status request would count as older than the tab.
+    await tab.shows('mine|q|one|streaming');
     response.stream.close();
     await tab.shows('mine|q|one|ready');
   },

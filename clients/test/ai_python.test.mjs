@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { folder } from '../../tests/harness/jwks.mjs';
 import { freePort } from '../../tests/harness/node.mjs';
 import { Program, root } from '../../tests/harness/process.mjs';
@@ -37,11 +38,14 @@ async function startBackend(stage) {
 }
 
 async function checkChat({ site, url, logs }, kind) {
-  const transport = () => site.transport({ api: `${url}/write/${kind}`, fetch, load: site.load, channel: () => kind });
+  const load = mock.fn(site.load);
+  const transport = () => site.transport({ api: `${url}/write/${kind}`, fetch, load, channel: () => kind });
   const send = (tab, prompt, body) => void tab.chat.sendMessage(prompt, { body });
   site.saved = [];
   const options = { sendAutomaticallyWhen: undefined };
   const [tab, other] = [0, 1].map(() => site.open([], transport(), options));
+  // A tab skips a response that ends before its first status request. It calls `load` after that request.
+  await until('both tabs have loaded the messages', () => load.mock.callCount() >= 2);
 
   const image = { type: 'file', mediaType: 'image/png', url: '"€😀'.repeat(300_000) };
   send(tab, message('user', 'q'), { chunks: ['one \ud83d', null, '\ude00', image, ...toolCall('X')] });
