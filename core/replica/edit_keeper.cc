@@ -11,6 +11,8 @@ namespace {
 constexpr Duration kAskBusyLogEvery{500};
 /// A log without new events evicts only by age, so it is polled less often.
 constexpr Duration kAskQuietLogEvery{5'000};
+/// A transport may apply its size limit on a timer, and therefore some time after the last event.
+constexpr Duration kQuietAfter{5'000};
 
 }  // namespace
 
@@ -19,11 +21,11 @@ void EditKeeper::tick() {
   const auto known = journal.runs().logBeginsBeforeEdits();
   const auto head = journal.head();
   const auto now = appender_.loop().now();
-  const bool is_busy = head != asked_head_ || !conflicts_.empty();
+  if (std::exchange(last_head_, head) != head) busy_until_ = now + kQuietAfter;
+  const bool is_busy = now < busy_until_ || !conflicts_.empty();
   const bool due = now - asked_at_ >= (is_busy ? kAskBusyLogEvery : kAskQuietLogEvery);
   if (!known || !due || in_flight_ > 0 || !appender_.check(publish::Source::Edit)) return;
   asked_at_ = now;
-  asked_head_ = head;
   in_flight_ = 1;
   pages_.begins(*known, head, [this](std::uint64_t position) { repeatDropped(position); });
 }

@@ -41,7 +41,8 @@ class EditKeeper {
   /// For each channel whose last rewrite lost a conflict, the event number of its newest Edit before that attempt.
   std::map<std::string, std::uint64_t> conflicts_;
   Clock::time_point asked_at_;
-  std::uint64_t asked_head_ = 0;
+  Clock::time_point busy_until_;
+  std::uint64_t last_head_ = 0;
 };
 
 }  // namespace sse::replica

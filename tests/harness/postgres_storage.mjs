@@ -51,6 +51,15 @@ function evictedTo(server, size) {
   return until(`the event log has shrunk to ${size}`, async () => (await server.sql(isWithinLimit)) === 't', 30_000);
 }
 
+/** Holds the lock of `sse_log_maintain` until the returned function is called. @param {PostgresServer} server */
+async function delayEviction(server) {
+  const lock = "SELECT pg_advisory_lock('sse_log'::regclass::int, 1); SELECT pg_sleep(600)";
+  server.sql(lock).catch(() => {}); // it fails when its session is terminated
+  const findHolder = () => server.sql("SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'");
+  const pid = await until('eviction is locked', findHolder, 30_000);
+  return () => server.sql(`SELECT pg_terminate_backend(${pid})`);
+}
+
 /**
  * @param {Stage} stage
  * @param {{ settings?: string[], pooled?: boolean }} [setup] `pooled` adds PgBouncer in transaction mode.
@@ -67,6 +76,7 @@ export async function startPostgresStorage(stage, { settings, pooled = process.e
     newEpoch: () => server.sql('UPDATE sse_log_meta SET epoch = DEFAULT'),
     countStored: async (word) => Number(await server.sql(`SELECT count(*) FROM sse_log WHERE body LIKE '%${word}%'`)),
     evictedTo: (size) => evictedTo(server, size),
+    delayEviction: () => delayEviction(server),
     server,
     pooler,
     optionsVia: (port) => ({ url: logUrl({ port }) }),

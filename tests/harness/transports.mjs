@@ -43,6 +43,7 @@ import { until } from './wait.mjs';
  * @property {(word: string) => number | Promise<number>} [countStored] Counts the stored events that contain `word`.
  * @property {(size: string) => Promise<unknown>} [evictedTo] If eviction runs on a timer: waits until a running node
  *   has applied its retention limit, which is `size`.
+ * @property {() => Promise<() => Promise<unknown>>} [delayEviction] Suspends that eviction until the result is called.
  * @property {any} [server] With `hasServer`: has `port`, `program`, `kill()` and `start()`.
  * @property {import('./pgbouncer.mjs').PgBouncer} [pooler] If present, the nodes connect to it instead of `server`.
  * @property {(port: number) => object} [optionsVia] With `hasServer`: the plugin options for connecting via a proxy.

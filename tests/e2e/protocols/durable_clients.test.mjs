@@ -5,7 +5,6 @@ import { range } from '../../harness/disk.mjs';
 import { ask, closed, contentOf, durable, everywhere, expect, forkOf, offsetOf } from '../../harness/durable.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 import { NatsServer, missing as noNats, natsNodes } from '../../harness/nats.mjs';
-import { untilSql } from '../../harness/postgres_log.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { redisNodes, redisServer, safe } from '../../harness/redis.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -146,17 +145,17 @@ scenario(
 
 everywhere(
   'a node that starts knows a stream whose beginning the log has dropped, as the others do',
-  async (_stage, [a, b], { transport, storage }) => {
+  async (_stage, [a, b], { storage }) => {
     const end = offsetOf(await expect(201, a, 'PUT', 's', 'old'));
     const body = `{"channel":"flood","data":"${'x'.repeat(1000)}"}\n`.repeat(200);
+    const resumeEviction = await storage.delayEviction?.();
     for (let i = 0; i < 60; i += 1) await call(a, 'POST', '/publish', { body, headers: ndjson });
-    if (transport.plugin === 'postgres') {
-      // Eviction can follow the last publish by a second, and nodes check a quiet log only every five seconds.
+    if (resumeEviction) {
+      await pause(700); // the nodes first check the log, and find that nothing has been evicted
+      await resumeEviction();
       await storage.evictedTo('4MiB');
-      await untilSql(storage.server, "EXISTS (SELECT FROM sse_log WHERE channel = 's')");
-    } else {
-      await pause(3000);
     }
+    await pause(3000);
     await b.restart();
     const statuses = await Promise.all([a, b].map(async (node) => (await ask(node, 'HEAD', 's')).status));
     assert.deepEqual(statuses, [200, 200]);
