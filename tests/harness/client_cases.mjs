@@ -151,16 +151,20 @@ export function clientCases(name, client) {
     `${name} comes back after draining and a new start`,
     async (stage) => {
       const port = await freePort();
-      // undici gives up for good where a port is closed, so the node is back before anybody tries again.
       // The second signal ends the delay, however long a browser has taken to open its page.
       const node = await stage.node({ http: { port }, stream: { retry: '3s' }, drain: { delay: '10m' } });
       node.program.signal('SIGTERM');
       await until('not ready', async () => (await node.probe('/readyz')) === 503);
-      const source = await connect(stage, client, port, '/subscribe/c');
+      const proxy = await Proxy.to(node);
+      stage.defer(() => proxy.close());
+      // undici stops reconnecting once a connection is refused.
+      const source = await connect(stage, client, name === 'undici' ? proxy.port : port, '/subscribe/c');
       await until('a first answer', async () => (await source.state()).opens >= 1, 15000);
+      const release = proxy.queueConnections();
       node.program.signal('SIGTERM');
       await node.program.exited;
       await node.start();
+      release();
       await joined(node, 'c');
       assert.notEqual((await source.state()).readyState, 2, 'the client gave up');
       await publish(node, '/publish/c', { data: 'back' });

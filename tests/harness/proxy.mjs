@@ -7,12 +7,18 @@ export class Proxy {
   #pairs = new Set();
   #open = true;
   #obstacle;
+  #queued;
   accepted = 0;
 
   /** A proxy to `node`, which is read when a connection comes, on a port of its own. */
   static async to(node) {
     const proxy = new Proxy();
-    proxy.server = net.createServer((from) => proxy.#join(from, node.port));
+    proxy.server = net.createServer((from) => {
+      const join = () => proxy.#join(from, node.port);
+      if (!proxy.#queued) return join();
+      proxy.#sockets.add(from.on('error', () => {}));
+      proxy.#queued.push(() => from.destroyed || join());
+    });
     await new Promise((resolve) => proxy.server.listen(0, '127.0.0.1', resolve));
     proxy.port = proxy.server.address().port;
     return proxy;
@@ -33,6 +39,15 @@ export class Proxy {
     }
     this.#pairs.add([from, to]);
     this.#obstacle?.(from, to, 1);
+  }
+
+  /** Keeps new connections waiting until the returned function is called, so that a restart refuses none. */
+  queueConnections() {
+    const queued = (this.#queued = []);
+    return () => {
+      this.#queued = undefined;
+      for (const join of queued) join();
+    };
   }
 
   /** Until `restore` no connection carries what clients send, and new ones neither. */

@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { libraries } from '../../harness/clients.mjs';
 import { hub, hubConfig, legacyToken, post } from '../../harness/mercure.mjs';
 import { listenBySymfony, publishBySymfony } from '../../harness/mercure_clients.mjs';
+import { Proxy } from '../../harness/proxy.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -44,7 +45,10 @@ const clients = {
 for (const [name, open] of Object.entries(clients)) {
   scenario(`${name} resumes on another node of the hub, by ids of publishers and of the hub`, async (stage) => {
     const nodes = await stage.pair(hubConfig());
-    const client = await open(urlOf(nodes[0], query), ['message']);
+    const proxy = await Proxy.to(nodes[0]);
+    stage.defer(() => proxy.close());
+    // undici stops reconnecting once a connection is refused.
+    const client = await open(urlOf(name === 'undici' ? proxy : nodes[0], query), ['message']);
     stage.defer(() => client.close());
     const datas = async () => (await client.state()).events.map(({ data }) => data);
     await until('it is there', async () => (await nodes[0].status()).totals.subscribers === 1);
@@ -54,6 +58,7 @@ for (const [name, open] of Object.entries(clients)) {
     }
     await until('all events', async () => (await datas()).length === 3);
     const { port } = nodes[0];
+    const release = proxy.queueConnections();
     await nodes[0].stop();
     for (const data of ['4', '5'])
       await post(nodes[1], token, [
@@ -62,6 +67,7 @@ for (const [name, open] of Object.entries(clients)) {
       ]);
     assert.equal(nodes[0].port, port);
     await nodes[0].start();
+    release();
     await until('the rest', async () => (await datas()).length >= 5, 15000);
     assert.deepEqual(await datas(), ['1', '2', '3', '4', '5']);
   });
