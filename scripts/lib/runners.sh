@@ -119,10 +119,10 @@ e2e_file() {
 export -f e2e_file
 
 # pool_of FILE: prints the file's pool. Browser and chaos tests have their own pools, because each uses as much CPU time
-# as many other tests together.
+# as many other tests together. The official Durable Streams suite runs alone, because it must beat TTLs of one second.
 pool_of() {
-  if [[ $1 == */cluster/chaos.test.mjs ]]; then
-    echo chaos
+  if [[ $1 == */cluster/chaos.test.mjs || $1 == */protocols/durable_suite.test.mjs ]]; then
+    echo alone
   elif [[ $1 == */browsers/* ]] || grep -qE '^import .*\bbrowsers\b' "$1"; then
     echo browsers
   else
@@ -154,7 +154,7 @@ e2e_pools() {
   e2e_tools "${files[@]}"
   run_pool nodes "$concurrency" "${files[@]}"
   run_pool browsers $(((concurrency + 2) / 3)) "${files[@]}"
-  run_pool chaos 1 "${files[@]}"
+  run_pool alone 1 "${files[@]}"
 }
 
 # e2e_of BUILD CONCURRENCY PATIENCE [PATTERN [AREA[/FILE]]]: runs end-to-end tests, skipping files that match PATTERN.
