@@ -35,18 +35,22 @@ std::string signedToken(const std::string& type, const std::string& claims, cons
   return text + "." + base64url({reinterpret_cast<const char*>(mac.data()), size});
 }
 
+std::string accessToken(const std::string& subject, const std::string& action, const std::string& topic) {
+  std::string claims = R"("iss":")" + std::string(kMercureIssuer) + R"(","aud":")" + std::string(kMercureAudience);
+  claims += R"(","client_id":"bench","jti":"bench","iat":)" + std::to_string(std::time(nullptr));
+  claims += R"(,"authorization_details":[{"type":"https://mercure.rocks/authorization-detail",)";
+  claims += R"("actions":[")" + action + R"("],"topics":[{"match":")" + topic + R"("}]}])";
+  return signedToken("at+jwt", claims, subject);
+}
+
 }  // namespace
 
 std::string bearerToken() { return signedToken("JWT", R"("sse":{"publish":["*"],"subscribe":["*"]})"); }
 
 std::string userToken(const std::string& user, const std::string& claims) { return signedToken("JWT", claims, user); }
 
-std::string mercureToken() {
-  std::string claims = R"("iss":")" + std::string(kMercureIssuer) + R"(","aud":")" + std::string(kMercureAudience);
-  claims += R"(","client_id":"bench","jti":"bench","iat":)" + std::to_string(std::time(nullptr));
-  claims += R"(,"authorization_details":[{"type":"https://mercure.rocks/authorization-detail",)";
-  claims += R"("actions":["publish"],"topics":[{"match":"*"}]}])";
-  return signedToken("at+jwt", claims);
-}
+std::string mercureToken() { return accessToken("bench", "publish", "*"); }
+
+std::string mercureUserToken(const std::string& user) { return accessToken(user, "subscribe", user); }
 
 }  // namespace sse::bench

@@ -20,4 +20,7 @@ std::string userToken(const std::string& user, const std::string& claims);
 /// An HS256 access token (RFC 9068), valid for an hour, that permits publishing to all topics of a Mercure 1 hub.
 std::string mercureToken();
 
+/// The same kind of token for `user`, who may receive the private updates of the topic with that name.
+std::string mercureUserToken(const std::string& user);
+
 }  // namespace sse::bench

@@ -98,7 +98,6 @@ const std::vector<Table> kTables{
       {{"relay", "added_p50_us"}, "Relay: added delivery latency, p50 (µs)"}}},
 };
 
-const std::vector<Column> kProductionBrokers{kBrokers[0], kBrokers[1], kBrokers[3]};
 constexpr const char* kUserMemory = "Memory per user, excluding the kernel (bytes)";
 constexpr const char* kConnectCpu = "CPU per new connection (µs)";
 constexpr const char* kBroadcastCpu = "CPU per delivery of a broadcast (µs)";
@@ -116,7 +115,7 @@ std::vector<Line> productionLines(const char* row) {
 }
 
 const Table kProductionHeadline{"production-headline",
-                                kProductionBrokers,
+                                kBrokers,
                                 {{{"production-tls", "bytes"}, kUserMemory},
                                  {{"production-tls", "connect_us"}, kConnectCpu},
                                  {{"production-tls", "broadcast_us"}, kBroadcastCpu},
@@ -125,8 +124,8 @@ const Table kProductionHeadline{"production-headline",
 
 /// Each of these tables has the name of the benchmark row that it shows.
 const std::vector<Table> kProductionTables{
-    {"production-tls", kProductionBrokers, productionLines("production-tls"), "TLS and HTTP/2"},
-    {"production-plain", kProductionBrokers, productionLines("production-plain"), "Plain HTTP/1.1"},
+    {"production-tls", kBrokers, productionLines("production-tls"), "TLS and HTTP/2"},
+    {"production-plain", kBrokers, productionLines("production-plain"), "Plain HTTP/1.1"},
     {"production-redis",
      {kBrokers[0]},
      {{{"production-redis", "redis_us"}, "Redis CPU per private event (µs)"},

@@ -22,15 +22,20 @@ std::vector<std::string> withOneThread(std::vector<std::string> command) {
 }  // namespace
 
 std::vector<std::string> mercureCommand(const std::string& program, const std::string& folder, uint16_t port,
-                                        bool stored) {
+                                        const MercureConfig& settings) {
   const std::string file = folder + "/Caddyfile";
-  const std::string transport = stored ? "bolt {\n      path " + folder + "/updates.db\n    }" : "local";
+  const std::string transport = settings.is_stored ? "bolt {\n      path " + folder + "/updates.db\n    }" : "local";
   const std::string verifier = " {\n        jwt \"" + std::string(kJwtSecret) + "\"\n      }\n";
-  std::ofstream(file) << "{\n  admin off\n  auto_https off\n  persist_config off\n  log {\n    level ERROR\n  }\n}\n"
-                      << "http://localhost:" << port << " {\n  bind 127.0.0.1\n  respond /readyz 200\n  mercure {\n"
-                      << "    transport " << transport << "\n    anonymous\n"
-                      << "    resource_identifier " << kMercureAudience << "\n    issuer " << kMercureIssuer << " {\n"
-                      << "      publisher" << verifier << "      subscriber" << verifier << "    }\n  }\n}\n";
+  std::ofstream config(file);
+  // The clients send no server name, so `default_sni` selects the certificate.
+  config << "{\n  admin off\n  auto_https off\n  persist_config off\n  default_sni bench\n"
+         << "  log {\n    level ERROR\n  }\n}\n"
+         << (settings.has_tls ? "https://:" : "http://localhost:") << port << " {\n  bind 127.0.0.1\n";
+  if (settings.has_tls) config << "  tls " << folder << "/tls.pem " << folder << "/tls.key\n";
+  config << "  respond /readyz 200\n  mercure {\n    transport " << transport << "\n"
+         << (settings.is_production ? "    heartbeat 0s\n    write_timeout 0s\n" : "    anonymous\n")
+         << "    resource_identifier " << kMercureAudience << "\n    issuer " << kMercureIssuer << " {\n"
+         << "      publisher" << verifier << "      subscriber" << verifier << "    }\n  }\n}\n";
   // Caddy would otherwise keep its own state in the user's home directory.
   return withOneThread({"XDG_DATA_HOME=" + folder, "XDG_CONFIG_HOME=" + folder, program, "run", "--config", file,
                         "--adapter", "caddyfile"});

@@ -5,11 +5,16 @@
 
 namespace sse::bench {
 
-/// Writes a Mercure hub's configuration to `folder` and returns its command line. Anyone may subscribe, and events are
-/// kept in memory or, with `stored`, in a Bolt file. `program` is version 1 of the Caddy-based hub, which runs without
-/// the compatibility mode for older clients.
+struct MercureConfig {
+  bool is_stored = false;      ///< writes events to a Bolt file
+  bool is_production = false;  ///< subscribers need a JWT, and there are no heartbeats or forced reconnects
+  bool has_tls = false;        ///< uses tls.pem and tls.key in the server's folder
+};
+
+/// Writes a Mercure hub's configuration to `folder` and returns its command line. `program` is version 1 of the
+/// Caddy-based hub, which runs without the compatibility mode for older clients.
 std::vector<std::string> mercureCommand(const std::string& program, const std::string& folder, uint16_t port,
-                                        bool stored);
+                                        const MercureConfig& settings);
 
 struct CentrifugoConfig {
   std::string redis;           ///< HOST:PORT of the Redis server to use as its engine, or empty

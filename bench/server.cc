@@ -232,6 +232,7 @@ std::vector<std::string> Server::ourCommand() const {
 
 std::vector<std::string> Server::prepare() const {
   if (hasTls()) makeCertificate(path("tls.pem"), path("tls.key"));
+  const bool is_production = front_ == Front::Production || front_ == Front::ProductionTls;
   switch (kind_) {
     case ServerKind::Floor: return {programs_.floor, std::to_string(port_)};
     case ServerKind::Nchan:
@@ -241,12 +242,13 @@ std::vector<std::string> Server::prepare() const {
     case ServerKind::Durable:
     case ServerKind::Previous:
     case ServerKind::Hub: return ourCommand();
-    case ServerKind::Mercure: return mercureCommand(programs_.mercure, folder_, port_, front_ == Front::Stored);
+    case ServerKind::Mercure:
+      return mercureCommand(
+          programs_.mercure, folder_, port_,
+          {.is_stored = front_ == Front::Stored, .is_production = is_production, .has_tls = hasTls()});
     case ServerKind::Centrifugo:
       return centrifugoCommand(programs_.centrifugo, folder_, port_,
-                               {.redis = programs_.engine,
-                                .is_production = front_ == Front::Production || front_ == Front::ProductionTls,
-                                .has_tls = hasTls()});
+                               {.redis = programs_.engine, .is_production = is_production, .has_tls = hasTls()});
     case ServerKind::Reference: return referenceCommand(programs_.reference, folder_, port_, front_ == Front::Stored);
     case ServerKind::Electric: return electricCommand(programs_.electric, folder_, port_, front_ == Front::Stored);
   }

@@ -41,7 +41,7 @@ struct Neighbours {
 
 /// What a node of ours asks of its clients: nothing, TLS, or a token signed with kJwtSecret. Or a server that keeps its
 /// events in a file, and answers a publish when the event is there. Or a node of ours that tells who reads a channel.
-/// The last two configure sse-cluster, Nchan or Centrifugo for the rows production-*.
+/// The last two configure a server for the rows production-*.
 enum class Front : uint8_t { Plain, Tls, Jwt, Stored, Present, Production, ProductionTls };
 
 /// The flags of a node in the rows production-*.

@@ -60,6 +60,9 @@ StreamRequest streamRequest(ServerKind kind, size_t user, std::string_view last_
   } else if (kind == ServerKind::Centrifugo) {
     const std::string token = userToken(name, R"("channels":)" + channels);
     request.target = "/connection/uni_sse?cf_connect=" + percentEncode(R"({"token":")" + token + R"("})");
+  } else if (kind == ServerKind::Mercure) {
+    request.headers.emplace_back("authorization", "Bearer " + mercureUserToken(name));
+    request.target = "/.well-known/mercure?match=all&match=" + name;
   } else {
     const std::string token = userToken(name, R"("sse":{"subscribe":)" + channels + "}");
     request.headers.emplace_back("authorization", "Bearer " + token);
@@ -77,6 +80,12 @@ std::string publishRequest(ServerKind kind, const Stamp& stamp) {
   if (kind == ServerKind::Centrifugo) {
     return post("/api/publish", "Content-Type: application/json\r\nX-API-Key: " + std::string(kJwtSecret),
                 R"({"channel":")" + channel + R"(","idempotency_key":")" + key + R"(","data":")" + data + R"("})");
+  }
+  if (kind == ServerKind::Mercure) {
+    static const std::string headers =
+        "Content-Type: application/x-www-form-urlencoded\r\nAuthorization: Bearer " + mercureToken();
+    return post("/.well-known/mercure", headers,
+                "topic=" + channel + (stamp.user ? "&private=on" : "") + "&data=" + percentEncode(data));
   }
   std::string headers = "Content-Type: text/plain";
   if (isSseCluster(kind)) {

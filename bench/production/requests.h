@@ -28,7 +28,7 @@ struct Stamp {
   int64_t sent_ns = 0;
 };
 
-/// Returns the HTTP/1.1 request that publishes an event of 150 bytes, with an idempotency key.
+/// Returns the HTTP/1.1 request that publishes an event of 150 bytes, with an idempotency key where supported.
 std::string publishRequest(ServerKind kind, const Stamp& stamp);
 
 /// Returns the stamp in a line of an event stream, if it has one.

@@ -75,7 +75,9 @@ class Application {
   }
 
   void publishPrivateEvents(const Server& server, Group recipients) {
-    Backend backend(poller_, server, tls_, users_, shuffled(recipients));
+    const std::vector<size_t> order = shuffled(recipients);
+    if (server.kind() == ServerKind::Mercure) warmUpTopics(server, order);
+    Backend backend(poller_, server, tls_, users_, order);
     std::vector<uint32_t> latencies;
     users_.onPrivateDelivery([&](size_t, uint32_t latency_us) { latencies.push_back(latency_us); });
     const Usage before = usage_();
@@ -132,6 +134,18 @@ class Application {
   }
 
  private:
+  /// Mercure matches the first event of a topic against all subscribers, and caches the result. Without a warm-up,
+  /// every measured event would be such a first one.
+  void warmUpTopics(const Server& server, const std::vector<size_t>& recipients) {
+    constexpr double kMargin = 1.5;  // a turn that falls behind sends some extra events
+    const auto events = static_cast<size_t>(seconds_ * kTurnsPerSecond * kEventsPerTurn * kMargin);
+    Backend backend(poller_, server, tls_, users_, recipients);
+    backend.start();
+    backend.awaitSent(std::min(events, recipients.size()));
+    backend.stop();
+    users_.awaitEvents(recipients);
+  }
+
   void setLatencies(const std::string& phase, std::vector<uint32_t>& latencies) {
     if (latencies.empty()) return;
     set(phase + "_p50_us", percentile(latencies, 0.5));
