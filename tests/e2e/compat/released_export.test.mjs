@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { noClock } from '../../harness/clock.mjs';
 import { startCluster } from '../../harness/cluster.mjs';
 import { exported, recordsOf } from '../../harness/exports.mjs';
-import { withStoredData } from '../../harness/released.mjs';
+import { merge } from '../../harness/node.mjs';
+import { run as runCommand } from '../../harness/process.mjs';
+import { released, withStoredData } from '../../harness/released.mjs';
 import { assertEvents, assertValues, sensors } from '../../harness/released_content.mjs';
 import { clockAt } from '../../harness/released_stores.mjs';
 import { readAll, shown } from '../../harness/runs.mjs';
@@ -64,6 +66,25 @@ withStoredData(
     );
     assert.deepEqual(plainEvents(imported), plainEvents(records));
     await assertValues(stage, node, values);
+  },
+  options,
+);
+
+released(
+  "after a rollback, it imports today's export",
+  async (stage, release) => {
+    const { node, records, values } = await importExport(stage, release, transports.disk, 0);
+    const data = release.stored();
+    const file = join(data, 'today.ndjson');
+    const { code, output } = await runCommand(['export', file, `http://127.0.0.1:${node.port}`]);
+    assert.equal(code, 0, output);
+
+    const cluster = await startCluster(stage, transports.disk, { size: 0, config: sensors });
+    const process = merge(release.options, { args: ['--import', file], ...clockAt(join(data, 'export.ndjson'), 60) });
+    const older = await cluster.addNode({ process });
+    assert.deepEqual(plainEvents((await exported(older)).records), plainEvents(records));
+    await assertValues(stage, older, values);
+    assert.deepEqual(shown(await readAll(stage, older, '/subscribe/run-1')), ['"a"', '"b"', '"c"', '[done]']);
   },
   options,
 );
