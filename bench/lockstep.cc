@@ -120,7 +120,7 @@ RowResults runInLockstep(size_t count, const LockstepWork& work) {
   RowResults results(count);
   std::vector<size_t> running(count);
   std::iota(running.begin(), running.end(), 0);
-  std::minstd_rand random;
+  std::minstd_rand random(std::random_device{}());
   while (!running.empty()) {
     std::ranges::shuffle(running, random);
     std::erase_if(running, [&](size_t index) { return children[index].runTurn(results[index]); });

@@ -77,6 +77,10 @@ class Application {
   void publishPrivateEvents(const Server& server, Group recipients) {
     const std::vector<size_t> order = shuffled(recipients);
     if (server.kind() == ServerKind::Mercure) warmUpTopics(server, order);
+    endTurn();
+    // The Go servers send TCP keepalives after 15 idle seconds, which would otherwise fall into other servers' turns.
+    broadcast(server, 1);
+
     Backend backend(poller_, server, tls_, users_, order);
     std::vector<uint32_t> latencies;
     users_.onPrivateDelivery([&](size_t, uint32_t latency_us) { latencies.push_back(latency_us); });
@@ -210,7 +214,6 @@ RowResult measureCluster(const Server& model, const Sizes& sizes, const Yield& y
   app.connect(app.everyone().first(third), cluster.node(0));
   app.connect(resident, cluster.node(1));
   app.connect(moving, cluster.node(2));
-  app.broadcast(cluster.node(0), 1);
   app.publishPrivateEvents(cluster.node(0), remote);
   app.deploy(cluster, resident, moving);
   return app.finish();
