@@ -228,7 +228,8 @@ securityContext:
   capabilities:
     drop: [ALL]
 # CPU and memory requests and limits. Memory must cover history.budget, any current values, a base of 50 MiB, and about
-# 7 kB per user, or 41 kB if the node terminates TLS. See "Sizing" in the README.
+# 7 kB per user, or 41 kB if the node terminates TLS, plus 60 kB for each TLS handshake in progress.
+# See "Sizing" in the README.
 resources:
   requests:
     cpu: 100m
