@@ -180,25 +180,33 @@ class Application {
   RowResult result_;
 };
 
-RowResult measureServer(const Server& model, const Tls* tls, const Sizes& sizes, const Yield& yield) {
-  const auto server = model.production(tls != nullptr);
-  Process& process = server->process();
+RowResult runPhases(Server& server, const Tls* tls, const Sizes& sizes, const Yield& yield) {
+  Process& process = server.process();
   const auto usage = [&] { return Usage{.nodes_us = static_cast<double>(process.cpuNs()) / 1e3}; };
-  Application app(model.kind(), tls, sizes, usage, yield);
+  Application app(server.kind(), tls, sizes, usage, yield);
   const auto empty_bytes = static_cast<double>(process.anonymousBytes());
   const auto bytes_per_user = [&] {
     return (static_cast<double>(process.anonymousBytes()) - empty_bytes) / static_cast<double>(sizes.users);
   };
 
-  app.set("connect_us", app.connect(app.everyone(), *server));
-  app.set("broadcast_us", app.broadcast(*server, kBroadcasts));
+  app.set("connect_us", app.connect(app.everyone(), server));
+  app.set("broadcast_us", app.broadcast(server, kBroadcasts));
   app.set("bytes", bytes_per_user());
-  app.publishPrivateEvents(*server, app.everyone());
+  app.publishPrivateEvents(server, app.everyone());
   ::sleep(1);  // Nchan can send an event again to a subscriber who connects within the same second
-  app.set("reconnect_us", app.connect(app.shuffled(app.everyone()), *server));
-  app.broadcast(*server, 1);
+  app.set("reconnect_us", app.connect(app.shuffled(app.everyone()), server));
+  app.broadcast(server, 1);
   app.set("churn_bytes", bytes_per_user());
   return app.finish();
+}
+
+RowResult measureServer(const Server& model, const Tls* tls, const Sizes& sizes, const Yield& yield) {
+  const auto server = model.production(tls != nullptr);
+  try {
+    return runPhases(*server, tls, sizes, yield);
+  } catch (const std::exception& error) {
+    throw std::runtime_error(std::string(error.what()) + "; the server's output:\n" + server->output());
+  }
 }
 
 RowResult measureCluster(const Server& model, const Sizes& sizes, const Yield& yield) {
