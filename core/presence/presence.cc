@@ -181,6 +181,7 @@ void Presence::takeSoon() {
 /// reconnects, but a protocol's subscribers would keep showing clients that have left.
 void Presence::flush() {
   takeNoted();
+  for (; !waiting_.empty(); waiting_.pop_front()) waiting_.front().known();
   if (!linked_.empty()) return;
   std::vector<Move> moves;
   for (auto& [client, at] : leaving_) {
@@ -215,15 +216,14 @@ void Presence::takeNoted() {
   }
   change(std::move(moves));
   schedulePoll();
-  const bool asked = !linked_.empty() && parts_.bus.wanted(PresenceChanged::kTopic);
   for (auto& each : noted) {
-    if (!each.known) continue;
-    if (asked) {
-      waiting_.push_back({last_ticket_, std::move(each.known), parts_.control.now() + kTimeout});
-    } else {
-      each.known();
-    }
+    if (each.known) whenReplicated(std::move(each.known));
   }
+}
+
+void Presence::whenReplicated(std::function<void()> known) {
+  if (linked_.empty() || !parts_.bus.wanted(PresenceChanged::kTopic)) return known();
+  waiting_.push_back({last_ticket_, std::move(known), parts_.control.now() + kTimeout});
   expire();
 }
 
@@ -266,9 +266,7 @@ void Presence::poll() {
   }
   change(std::move(moves));
   for (; !unreported_moves_.empty() && unreported_moves_.front().at <= now; unreported_moves_.pop_front()) {
-    auto& unreported = unreported_moves_.front().moves;
-    std::erase_if(unreported, [this](const Move& move) { return roster_.has(move.client) != move.here; });
-    tell(std::move(unreported));
+    publishIfCurrent(std::move(unreported_moves_.front().moves));
   }
   for (const auto& [node, lost] : std::map(lost_)) {
     if (lost.until <= now) forget(node, lost.heard);
@@ -279,6 +277,7 @@ void Presence::change(std::vector<Move> moves) {
   if (moves.empty()) return;
   PresenceChanged message{.ticket = ++last_ticket_};
   std::vector<Move> news;
+  std::vector<Move> protocol_news;
   for (auto& move : moves) {
     const auto& client = move.client;
     (move.here ? message.change.here : message.change.gone).push_back(client);
@@ -288,10 +287,13 @@ void Presence::change(std::vector<Move> moves) {
       continue;
     }
     show(move, parts_.control.now());
-    news.push_back(std::move(move));
+    (client.about.empty() ? news : protocol_news).push_back(std::move(move));
   }
   parts_.bus.publish(std::move(message));
   tell(std::move(news));
+  // A protocol's client may subscribe at one node and then read the list from another. If it has subscribed too late
+  // for an event, that list must already include the change.
+  if (!protocol_news.empty()) whenReplicated([this, delayed = std::move(protocol_news)] { publishIfCurrent(delayed); });
   sweepWithheldLater();
 }
 
@@ -325,6 +327,11 @@ void Presence::tell(std::vector<Move> moves) {
   std::erase_if(moves, [this](const Move& move) { return roster_.count(move.client) > parts_.max_reported; });
   unreported_.add(before - moves.size());
   if (!moves.empty() && !ended_) parts_.tell(moves);
+}
+
+void Presence::publishIfCurrent(std::vector<Move> moves) {
+  std::erase_if(moves, [this](const Move& move) { return roster_.has(move.client) != move.here; });
+  tell(std::move(moves));
 }
 
 void Presence::publishAgain(std::vector<Move> moves) {

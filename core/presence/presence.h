@@ -222,6 +222,10 @@ class Presence {
   /// Applies the moves of local clients whose first stream has opened or whose last stream has closed.
   void change(std::vector<Move> moves);
   void tell(std::vector<Move> moves);
+  /// Publishes delayed moves, except those that a later move has reversed.
+  void publishIfCurrent(std::vector<Move> moves);
+  /// Calls `known` when all linked nodes have confirmed the changes so far, or after kTimeout.
+  void whenReplicated(std::function<void()> known);
   void sweepWithheldLater();
   /// Publishes a join or leave with the client's current state if the peer's move raced with a withheld move. A
   /// *ticket* is the sequence number of a change on this node. The peer had seen the changes up to ticket `known`.

@@ -6,7 +6,7 @@ import { until } from './wait.mjs';
 
 /**
  * Delays the page's requests for a subscription list until every node has at least `count` entries in that list.
- * Subscriptions replicate asynchronously, so a load balancer could otherwise pick a node that lacks the newest ones.
+ * Nodes wait at most 200 ms for each other's lists, and a browser on the same machine can stall a node for longer.
  */
 export async function delayListsUntilReplicated(page, nodes, count) {
   const headers = bearer(legacyToken([], ['*']));

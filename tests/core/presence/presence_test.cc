@@ -353,6 +353,37 @@ TEST_CASE("a protocol's client is told as gone only if it does not come back, un
   CHECK(world.take().empty());
 }
 
+TEST_CASE("a protocol entry's events are published only when the peers' lists agree with them") {
+  World world;
+  const auto changes = world.bus.record<PresenceChanged>();
+  const auto confirm = [&] { world.bus.publish(PresenceHeld{changes->back().ticket}); };
+  const PresentClient ann{"room/1", "ann", 1, "{}"};
+  world.link(LinkChanged::State::Connected);
+  world.presence.note({ann}, true, false);
+  CHECK(world.take().empty());
+
+  SUBCASE("the peers confirm the join and the leave") {
+    confirm();
+    CHECK(world.take() == " +ann");
+    world.presence.note({ann}, false, false);
+    for (auto waited = Duration(); changes->size() < 2; ++waited) {
+      REQUIRE(waited < 2 * Presence::kReturn);
+      REQUIRE(world.after(Duration(1)).empty());
+    }
+    confirm();
+    CHECK(world.take() == " -ann");
+  }
+  SUBCASE("a hung peer delays the event only until the timeout") {
+    CHECK(world.after(Presence::kTimeout) == " +ann");
+    confirm();
+    CHECK(world.take().empty());
+  }
+  SUBCASE("a node that stops does not wait") {
+    world.presence.end();
+    CHECK(world.take() == " +ann");
+  }
+}
+
 TEST_CASE("joins and leaves that could not be published are told again, if they still hold") {
   World world;
   world.presence.note({in("room/1", "ann")}, true, true);
