@@ -188,7 +188,10 @@ bool Connection::recordError(const PGresult* result) {
     error_ = std::move(error);
     return true;
   }
-  fail(error.state == kNoSuchTable ? error.message + "; run postgres.sql in this database" : error.message);
+  if (error.state == kNoSuchTable) {
+    error.message += "; run postgres.sql, which `sse-cluster sql` prints, in this database and schema";
+  }
+  fail(error.message);
   return false;
 }
 
