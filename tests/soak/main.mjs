@@ -28,9 +28,14 @@ function parseCommandLine() {
     minutes: { type: 'string', default: '60' },
     only: { type: 'string', multiple: true, default: Object.keys(activities) },
     output: { type: 'string' },
+    help: { type: 'boolean' },
   };
   try {
     const { values, positionals } = parseArgs({ options, allowPositionals: true });
+    if (values.help) {
+      console.log(usage);
+      return process.exit(0);
+    }
     const transport = positionals.join(' ');
     if (!['relay', 'redis', 'postgres'].includes(transport)) {
       throw new Error(`expected relay, redis or postgres, got "${transport}"`);
