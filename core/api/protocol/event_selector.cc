@@ -5,10 +5,19 @@
 #include "channel/frame.h"
 
 namespace sse::api {
+namespace {
 
-void EventSelector::take(std::span<const channel::EntryRef> entries, bool current) {
+/// Returns true if the channel continued without the event `number`. This happens when the event log loses an event
+/// that some nodes still have in memory, and `next` comes from a node that does not have it.
+bool omits(const channel::EditMark& next, std::uint64_t number) {
+  return next.count > 1 && next.first_edit <= number && next.previous_event < number;
+}
+
+}  // namespace
+
+void EventSelector::take(std::span<const channel::EntryRef> entries, bool current, std::uint64_t log_loss) {
   for (const auto& entry : entries) {
-    if (!isOver()) take(*entry);
+    if (!isOver()) take(*entry, log_loss);
   }
   found.lost = found.lost || (current && !found.gone && lacks(stretches_.size()));
   found.ended = found.ended && !found.lost;
@@ -20,7 +29,7 @@ bool EventSelector::lacks(std::size_t count) const {
                              [](const auto& each) { return each.after < each.last; });
 }
 
-void EventSelector::take(const channel::Entry& entry) {
+void EventSelector::take(const channel::Entry& entry, std::uint64_t log_loss) {
   const auto stretch = std::ranges::find(stretches_, entry.channel(), &Reading::Stretch::channel);
   if (stretch == stretches_.end()) return;
   const auto index = static_cast<std::size_t>(stretch - stretches_.begin());
@@ -32,7 +41,9 @@ void EventSelector::take(const channel::Entry& entry) {
   const bool recreated = edit != nullptr && edit->count == 1 && number > stretch->last;
   found.gone = entry.kind() == EventKind::DeleteChannel || recreated;
   if (found.gone || edit == nullptr) return;
-  found.lost = edit->previous_event > stretch->after || lacks(index);
+  // Without a later loss, `after` is valid even if the plugin chose a number between two events.
+  const bool has_diverged = stretch->after < log_loss && omits(*edit, stretch->after);
+  found.lost = has_diverged || edit->previous_event > stretch->after || lacks(index);
   if (found.lost) return;
   found.ended = open && edit->ended;
   if (!edit->has_event) return;

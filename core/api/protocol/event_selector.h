@@ -20,8 +20,9 @@ class EventSelector {
  public:
   explicit EventSelector(std::vector<Reading::Stretch> stretches) : stretches_(std::move(stretches)) {}
 
-  /// Processes the next entries. `current` is true if no more entries are available now.
-  void take(std::span<const channel::EntryRef> entries, bool current);
+  /// Processes the next entries. `current` is true if no more entries are available now. `log_loss` is the
+  /// number at which the event log last reported a possible loss, or 0.
+  void take(std::span<const channel::EntryRef> entries, bool current, std::uint64_t log_loss);
 
   /// Returns true if no more events will be selected.
   [[nodiscard]] bool isOver() const { return found.ended || found.lost || found.gone; }
@@ -30,7 +31,7 @@ class EventSelector {
   std::size_t bytes = 0;  ///< total size of the events selected so far, plus one byte per event
 
  private:
-  void take(const channel::Entry& entry);
+  void take(const channel::Entry& entry, std::uint64_t log_loss);
   /// Whether one of the first `count` stretches has not been read to its last event.
   [[nodiscard]] bool lacks(std::size_t count) const;
 

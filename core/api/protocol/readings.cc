@@ -12,8 +12,9 @@ namespace {
 void find(EventSelector& selector, const Snapshot& snapshot, std::span<const channel::EntryRef> entries, bool current) {
   const auto& journal = snapshot.journal;
   const bool has_new_epoch = journal.names().base() != snapshot.base;
-  selector.found.lost = selector.found.lost || has_new_epoch || journal.runs().logLoss() > snapshot.number;
-  selector.take(entries, current);
+  const auto log_loss = journal.runs().logLoss();
+  selector.found.lost = selector.found.lost || has_new_epoch || log_loss > snapshot.number;
+  selector.take(entries, current, log_loss);
 }
 
 class ReadingPoll final : public Poll {

@@ -87,6 +87,8 @@ struct Stream : DurableConfig {
     // An offset beyond the end that encodes a different loss was issued after a failover that this log has not seen.
     // The master that stored the offset's event has therefore been replaced.
     if (offset.number > last(tail) && !era.issued(offset)) return false;
+    // Another node can issue the offset of a lost append, because it still has that append in memory.
+    if (offset.number > last(tail) && offset.number < era.loss) return false;
     return era.follows(offset) && (offset.number <= at || offset.number >= tail.first);
   }
   /// Returns the ranges that contain the events after the number `after`, or nullopt if the log has evicted the fork's

@@ -13,18 +13,24 @@ namespace {
 
 /// The event `number` of a channel, whose event before is `previous`.
 channel::EntryRef editOf(std::string_view name, std::uint64_t number, std::uint64_t previous, bool ends = false,
-                         std::uint64_t count = 2) {
+                         std::uint64_t count = 2, std::uint64_t first_edit = 1) {
   using namespace channel;
-  const EditMark mark{.has_event = true, .ends = ends, .ended = ends, .count = count, .previous_event = previous};
+  const EditMark mark{.has_event = true,
+                      .ends = ends,
+                      .ended = ends,
+                      .count = count,
+                      .previous_event = previous,
+                      .first_edit = first_edit};
   const auto entry = entryOf(name, mark, EventKind::Channel, bodyOfBytes(std::to_string(number)));
   auto event = entry->view();
   event.id.number = number;
   return Entry::make(event, number);
 }
 
-std::string foundIn(std::vector<Reading::Stretch> stretches, const std::vector<channel::EntryRef>& entries) {
+std::string foundIn(std::vector<Reading::Stretch> stretches, const std::vector<channel::EntryRef>& entries,
+                    std::uint64_t log_loss = 0) {
   EventSelector selector(std::move(stretches));
-  selector.take(entries, true);
+  selector.take(entries, true, log_loss);
   std::string text;
   for (const auto& event : selector.found.events) text += event.data + " ";
   const auto& found = selector.found;
@@ -33,12 +39,25 @@ std::string foundIn(std::vector<Reading::Stretch> stretches, const std::vector<c
 
 }  // namespace
 
-TEST_CASE("a reading has lost events exactly if the next one names another as the one before it") {
+TEST_CASE("a reading has lost events if it lacks the predecessor of the next one") {
   CHECK(foundIn({{"a", 7, 950}}, {editOf("a", 950, 7)}) == "950 current");
   CHECK(foundIn({{"a", 7, 950}}, {editOf("a", 950, 8)}) == "lost");
   CHECK(foundIn({{"a", 7, 8}}, {}) == "lost");
   CHECK(foundIn({{"a", 7, 7}}, {}) == "current");
   CHECK(foundIn({{"a", 0, 9}}, {editOf("a", 7, 0), editOf("a", 9, 8, true)}) == "7 lost");
+}
+
+TEST_CASE("a reading stops if the channel continued without an event that the event log has lost") {
+  CHECK(foundIn({{"a", 7, 950}}, {editOf("a", 8, 7), editOf("a", 950, 7)}, 900) == "8 lost");
+  CHECK(foundIn({{"a", 8, 950}}, {editOf("a", 950, 7)}, 900) == "lost");
+  CHECK(foundIn({{"a", 8, 950}}, {editOf("a", 950, 0)}, 900) == "lost");
+}
+
+TEST_CASE("a loss in the event log does not stop a reading whose events are consecutive") {
+  CHECK(foundIn({{"a", 7, 950}}, {editOf("a", 8, 7), editOf("a", 950, 8)}, 900) == "8 950 current");
+  CHECK(foundIn({{"a", 4, 5}}, {editOf("a", 5, 0, false, 1, 0)}, 900) == "5 current");
+  CHECK(foundIn({{"a", 4, 950}}, {editOf("a", 950, 0, false, 2, 5)}, 900) == "950 current");
+  CHECK(foundIn({{"a", 920, 950}}, {editOf("a", 950, 7)}, 900) == "950 current");
 }
 
 TEST_CASE("a reading has each stretch up to its last event, and the last stretch to its end") {

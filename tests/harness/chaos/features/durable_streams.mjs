@@ -52,7 +52,10 @@ export const durableStreams = {
   },
 
   async observe(world, history) {
-    await catchUp(world, world.node(0), history.follower);
+    // After a loss, only some nodes may be able to serve the whole stream.
+    for (const node of world.nodes) {
+      if ((await catchUp(world, node, history.follower)) === 200) break;
+    }
     const read = async (node) => {
       const reader = { offset: '-1', content: '' };
       return { name: node.name, status: await catchUp(world, node, reader), content: reader.content };
