@@ -54,7 +54,18 @@ void ValueLoader::begin() {
   }
   values_.beginLoad(state_.epoch);
   floor_ = range->first;
+  reportSkippedHole();
   replay(parts_.journal.names().base() + floor_, parts_.journal.head());
+}
+
+/// Warns about a hole that has arrived since the last load, but that the replay will not reach because another node has
+/// already saved later events.
+void ValueLoader::reportSkippedHole() {
+  const auto hole = parts_.journal.runs().logLoss();
+  const auto position = parts_.journal.names().base() + hole;
+  if (hole == 0 || hole > floor_ || position <= reported_upto_) return;
+  reported_upto_ = position;
+  parts_.incomplete(kLogLost);
 }
 
 /// Returns `state_`, adjusted to the current event log and this node's groups. If the log was replaced or restored, the
@@ -162,6 +173,7 @@ void ValueLoader::verifyState() {
 void ValueLoader::finish() {
   if (!values_.endLoad(floor_)) return load();
   has_loaded_ = true;
+  reported_upto_ = parts_.journal.head();
   margin_ = 0;
   added_.clear();
   written_.clear();

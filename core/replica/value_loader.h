@@ -48,6 +48,7 @@ class ValueLoader {
   [[nodiscard]] std::optional<std::uint64_t> leastOf(const CopyState& state) const;
   void catchUp(std::function<void()> next);
   void begin();
+  void reportSkippedHole();
   [[nodiscard]] CopyState fitted();
   void write(CopyState state, const char* loss);
   void replay(std::uint64_t after, std::uint64_t until);
@@ -70,6 +71,7 @@ class ValueLoader {
   std::uint64_t margin_ = 0;  ///< how far to skip past the evicted events, to stay ahead of further eviction
   bool has_written_ = false;  ///< a state has been written since the last one was read
   bool has_loaded_ = false;
+  std::uint64_t reported_upto_ = UINT64_MAX;  ///< holes up to this journal position need no further warning
   Registration retry_;
 };
 

@@ -3,11 +3,15 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { startCluster } from '../../harness/cluster.mjs';
 import { hasGap, startWithCutOff } from '../../harness/cut_off.mjs';
+import { contentOf, durable, expect, offsetOf, producer } from '../../harness/durable.mjs';
 import { publish } from '../../harness/http.mjs';
+import { untilSql } from '../../harness/postgres_log.mjs';
 import { PostgresServer } from '../../harness/postgres_server.mjs';
 import { shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { warns } from '../../harness/told.mjs';
 import { transports } from '../../harness/transports.mjs';
+import { latest, set } from '../../harness/values.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const { postgres } = transports;
@@ -53,6 +57,21 @@ const recoveries = {
   },
 };
 
+/** A failover loses the `b` of the Durable Stream `ab`. The node `stale` still has it in memory, unlike `fresh`. */
+async function loseAppend(stage) {
+  const { nodes, storage } = await startCluster(stage, postgres, { ...pooled, size: 2, config: durable() });
+  const [stale, fresh] = nodes;
+  await expect(201, stale, 'PUT', 's', 'a');
+  const recover = await recoveries['a promotion'](stage, storage);
+  await expect(200, stale, 'POST', 's', 'b', producer('p', 0));
+  await recover();
+  await acceptsEvents(stale);
+  await fresh.restart();
+  const read = await expect(200, stale, 'GET', 's?offset=-1');
+  assert.equal(read.body, 'ab');
+  return { stale, fresh, lostOffset: offsetOf(read) };
+}
+
 describe('recovery', { concurrency: 2 }, () => {
   for (const [name, copy] of Object.entries(recoveries)) {
     test(`after ${name}, a running node sends a gap`, async (stage) => {
@@ -90,6 +109,39 @@ describe('recovery', { concurrency: 2 }, () => {
       });
     }
   }
+
+  test('a node that remembers a lost Durable Streams append does not also serve its replacement', async (stage) => {
+    const { stale, fresh, lostOffset } = await loseAppend(stage);
+    await expect(200, fresh, 'POST', 's', 'b', producer('p', 0));
+    await acceptsEvents(stale);
+
+    assert.equal(await contentOf(fresh, 's'), 'ab');
+    assert.equal((await expect(200, stale, 'GET', 's?offset=-1')).body, 'ab');
+    for (const node of [stale, fresh]) await expect(410, node, 'GET', `s?offset=${lostOffset}`);
+  });
+
+  test('the offset of a lost Durable Streams append gets 410 at a node that never had it', async (stage) => {
+    const { fresh, lostOffset } = await loseAppend(stage);
+    await expect(410, fresh, 'GET', `s?offset=${lostOffset}`);
+  });
+
+  test('a node warns about lost values even if another node has already saved newer ones', async (stage) => {
+    const { nodes, server, proxy } = await startWithCutOff(stage, postgres, { config: latest });
+    const [early, late] = nodes;
+    await late.logged(/values-loaded/);
+    proxy.cut();
+    await server.kill();
+    await server.start();
+    await warns(early, /values-incomplete/);
+    await until('the node accepts a value', () => set(early, 's/1', 'newer').catch(() => false), 30_000);
+    await untilSql(
+      server,
+      "count(*) > 0 FROM sse_log_values v WHERE v::text LIKE '%' || encode('newer', 'hex') || '%'",
+    );
+
+    proxy.restore();
+    await warns(late, /values-incomplete/);
+  });
 
   test('a clean restart causes no gap, and a crash causes one for the whole cluster', async (stage) => {
     const { nodes, server } = await startCluster(stage, postgres, { size: 2 });
