@@ -553,7 +553,13 @@ void Node::onImportGate(bool is_closed) {
 }
 
 void Node::drain(std::function<void()> gone) {
-  control_.loop().post([this, gone = std::move(gone)]() mutable { drain_.begin(std::move(gone)); });
+  const auto flush_presence = [this, gone = std::move(gone)] {
+    if (!presence_sync_.exchange) return gone();
+    // Keep this short, because during a storage outage the drain may already have waited for all of drain.flush.
+    constexpr Duration kTimeout{1'000};
+    presence_sync_.exchange->flush(kTimeout, gone);
+  };
+  control_.loop().post([this, flush_presence] { drain_.begin(flush_presence); });
 }
 
 void Node::reload(config::Values values) {

@@ -121,6 +121,7 @@ void Exchange::begin() {
 }
 
 void Exchange::beat() {
+  if (is_leave_sent_) return;
   beat_ = parts_.control.after(kBeat, [this] { beat(); });
   if (++unheard_ > kUnheard) warn();
   send({});
@@ -146,7 +147,20 @@ void Exchange::settle() {
   parts_.settled();
 }
 
+void Exchange::flush(Duration timeout, std::function<void()> done) {
+  if (is_leave_delivered_ || peers_.empty()) return done();
+  flushed_ = std::move(done);
+  flush_timeout_ = parts_.control.after(timeout, [this] { endFlush(); });
+}
+
+void Exchange::endFlush() {
+  if (const auto done = std::exchange(flushed_, nullptr)) done();
+}
+
 void Exchange::send(Notice notice) {
+  // A later notice would make the peers treat this node as running again.
+  if (is_leave_sent_) return;
+  is_leave_sent_ = notice.leaves;
   notice.by = parts_.own;
   notice.number = ++number_;
   const auto now = parts_.control.now();
@@ -205,7 +219,7 @@ void Exchange::take(const NoticeArrived& message) {
   auto notice = Notice::of(message.text);
   if (!notice) return;
   const auto node = notice->by;
-  if (node == parts_.own) return takeOwn();
+  if (node == parts_.own) return takeOwn(*notice);
   const auto [place, fresh] = peers_.try_emplace(node, Peer{.taken = number_});
   auto& peer = place->second;
   // After a reconnect, an older notice can arrive late.
@@ -251,7 +265,11 @@ void Exchange::takeClients(Peer& peer, Notice& notice) {
 
 /// Peers time out only here, when one of this node's own notices arrives. While those are not delivered, the peers'
 /// notices cannot arrive either, so their silence proves nothing.
-void Exchange::takeOwn() {
+void Exchange::takeOwn(const Notice& notice) {
+  if (notice.leaves) {
+    is_leave_delivered_ = true;
+    return endFlush();
+  }
   if (std::exchange(unheard_, 0) > kUnheard) parts_.bus.publish(WarningEnded{kWarning, ""});
   const auto now = parts_.control.now();
   const bool still = now > std::exchange(returned_, now) + kStill;

@@ -67,6 +67,9 @@ class Exchange {
   Exchange& operator=(const Exchange&) = delete;
 
   [[nodiscard]] bool isSettled() const { return settled_; }
+  /// Calls `done` when the transport has delivered the notice that this node is shutting down, or after `timeout`.
+  /// Without that notice, the peers would list this node's clients as long as after a crash.
+  void flush(Duration timeout, std::function<void()> done);
 
  private:
   /// A partially received client list, merged with the changes since its first part. A nullopt value means that the
@@ -94,7 +97,8 @@ class Exchange {
   void sendPart();
   void take(const NoticeArrived& message);
   void takeClients(Peer& peer, Notice& notice);
-  void takeOwn();
+  void takeOwn(const Notice& notice);
+  void endFlush();
   void lose(const Tag& node, Clock::time_point heard);
   void sendHeld();
   void settle();
@@ -112,6 +116,10 @@ class Exchange {
   std::vector<PresentClient> list_;  ///< this node's full list, while it is being sent
   std::size_t reported_ = 0;         ///< number of clients in `list_` that have been sent
   bool telling_ = false;
+  bool is_leave_sent_ = false;
+  bool is_leave_delivered_ = false;
+  std::function<void()> flushed_;
+  Registration flush_timeout_;
   Registration beat_;
   Registration soon_;
   Registration pace_;

@@ -231,3 +231,41 @@ TEST_CASE("what is no notice is passed over") {
   CHECK(back->text() == notice.text());
   CHECK(back->here == notice.here);
 }
+
+TEST_CASE("a node sends nothing after its final notice, so that its peers remove its clients") {
+  Transport transport;
+  Node a(transport, "a");
+  Node b(transport, "b");
+  transport.loop.advance(kSecond);
+  a.join("ann");
+  transport.loop.advance(kSecond);
+  REQUIRE(b.listed() == " ann");
+
+  a.bus.publish(NodeStateChanged{NodeStateChanged::State::Leaving});
+  b.join("bob");
+  transport.loop.advance(kSecond * 12);
+  CHECK(b.listed() == " bob");
+}
+
+TEST_CASE("a shutdown waits until the final notice is delivered or the timeout expires") {
+  Transport transport;
+  Node a(transport, "a");
+  const Node b(transport, "b");
+  transport.loop.advance(kSecond);
+  a.cut = true;
+  a.bus.publish(NodeStateChanged{NodeStateChanged::State::Leaving});
+  int calls = 0;
+  a.exchange.flush(kSecond, [&calls] { ++calls; });
+  a.bus.publish(NoticeArrived{Notice{.by = a.tag}.text()});
+  transport.loop.advance(kSecond / 2);
+  CHECK(calls == 0);
+
+  SUBCASE("delivered") {
+    a.bus.publish(NoticeArrived{Notice{.by = a.tag, .leaves = true}.text()});
+    transport.loop.advance(Duration(1));
+    CHECK(calls == 1);
+  }
+  SUBCASE("lost") {}
+  transport.loop.advance(kSecond);
+  CHECK(calls == 1);
+}
