@@ -131,6 +131,23 @@ export class Proxy {
     };
   }
 
+  /** Buffers a client's data from the first chunk that contains `text`. Resolves to a function that releases it. */
+  delayRequestsFrom(text) {
+    let hasMatched = false;
+    return new Promise((resolve) => {
+      const carry = async (from, to) => {
+        for await (const chunk of from.unpipe(to)) {
+          if (!hasMatched && chunk.includes(text)) {
+            hasMatched = true;
+            await new Promise((release) => resolve(release));
+          }
+          to.write(chunk);
+        }
+      };
+      this.#obstruct((from, to) => carry(from, to).catch(() => to.destroy()));
+    });
+  }
+
   /** Discards a client's data on an existing connection, starting with the chunk that contains `text`. */
   dropRequestsFrom(text) {
     for (const [from, to] of this.#pairs) {

@@ -55,6 +55,14 @@ bool namesEpoch(std::string_view tag, const Tag& log) {
 
 bool lacksBytes(const StoredEvent& entry) { return entry.is_batch && entry.event.body.empty(); }
 
+/// Removes the entries up to the last batch that is missing because the log has evicted the events up to `lost`.
+void removeEvicted(std::vector<StoredEvent>& entries, std::uint64_t lost) {
+  const auto is_evicted = [lost](const StoredEvent& entry) {
+    return lacksBytes(entry) && entry.event.id.number <= lost;
+  };
+  entries.erase(entries.begin(), std::find_if(entries.rbegin(), entries.rend(), is_evicted).base());
+}
+
 }  // namespace
 
 Feed::Feed(Host& host, const RedisConfig& config, Callbacks callbacks)
@@ -140,8 +148,8 @@ void Feed::onEntries(const Read& replies, const redisReply& head) {
                  }));
 }
 
-/// Fetches the Redis strings of the batches that the entries refer to. If a string is missing, each of its events
-/// becomes an EventKind::Hole, so readers receive a gap.
+/// Fetches the Redis strings of the batches that the entries refer to. If a string is missing but was not evicted, each
+/// of its events becomes an EventKind::Hole, so readers receive a gap.
 void Feed::readBatches(const Read& replies) {
   std::vector<std::string> keys;
   for (auto& entry : replies->entries) {
@@ -158,6 +166,16 @@ void Feed::readBatches(const Read& replies) {
                   for (auto& entry : replies->entries) {
                     if (lacksBytes(entry)) entry.event.body = textAt(*batches, index++);
                   }
+                  std::ranges::any_of(replies->entries, lacksBytes) ? checkEviction(replies) : finishRead(replies);
+                }));
+}
+
+/// Finds out whether the missing batches were evicted after their entries were read. In that case, only this node has
+/// missed their events, whereas an EventKind::Hole would report that the log itself has lost data.
+void Feed::checkEviction(const Read& replies) {
+  session_->ask({"HMGET", config_.head, "tag", "lost"}, inThisRound([this, replies](const Reply& head) {
+                  if (!namesEpoch(textAt(*head, 0), log_)) return callbacks_.changed();
+                  replies->lost = parseNumber<std::uint64_t>(textAt(*head, 1)).value_or(0);
                   finishRead(replies);
                 }));
 }
@@ -168,6 +186,7 @@ void Feed::finishRead(const Read& replies) {
   if (const auto* const notices = entriesOf(**replies->streams, config_.notices)) notices_.receive(*notices);
   const auto entries = replies->entries.size();
   const bool has_read_all = entries < count_;
+  removeEvicted(replies->entries, replies->lost);
   const auto [events, bytes] = deliver(replies);
   const auto round = round_;
   if (!current_ && (entries == 0 || reached_ >= upto_)) {

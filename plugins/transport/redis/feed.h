@@ -64,6 +64,7 @@ class Feed {
   void read();
   void onEntries(const Read& replies, const redisReply& head);
   void readBatches(const Read& replies);
+  void checkEviction(const Read& replies);
   void finishRead(const Read& replies);
   std::pair<std::size_t, std::size_t> deliver(const Read& replies);
 
