@@ -120,8 +120,9 @@ export -f e2e_file
 
 # pool_of FILE: prints the file's pool. Browser and chaos tests have their own pools, because each uses as much CPU time
 # as many other tests together. The official Durable Streams suite runs alone, because it must beat TTLs of one second.
+# The overload test runs alone, because it keeps two cores busy.
 pool_of() {
-  if [[ $1 == */cluster/chaos.test.mjs || $1 == */protocols/durable_suite.test.mjs ]]; then
+  if [[ $1 =~ /cluster/(chaos|overload)\.test\.mjs$ || $1 == */protocols/durable_suite.test.mjs ]]; then
     echo alone
   elif [[ $1 == */browsers/* ]] || grep -qE '^import .*\bbrowsers\b' "$1"; then
     echo browsers

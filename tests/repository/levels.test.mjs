@@ -33,12 +33,12 @@ test('the essential tests import no npm package', async () => {
   assert.equal(imported.filter((path) => path.includes('node_modules')).join('\n'), '');
 });
 
-test('the suite e2e runs each file once, with the browsers and the chaos test last', () => {
+test('the suite e2e runs each file once, with the browsers and the chaos and overload tests last', () => {
   const order = e2eOrder();
   assert.deepEqual(order.toSorted(), e2e);
   const firstBrowser = order.findIndex((file) => file.includes('/browsers/'));
   assert.ok(firstBrowser > order.findLastIndex((file) => file.includes('/storage/')));
-  assert.equal(order.at(-1), 'tests/e2e/cluster/chaos.test.mjs');
+  assert.deepEqual(order.slice(-2), ['tests/e2e/cluster/chaos.test.mjs', 'tests/e2e/cluster/overload.test.mjs']);
 });
 
 test('the essential tests and --ci together run each end-to-end file once, except for repeats in Firefox', () => {
