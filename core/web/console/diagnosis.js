@@ -1,7 +1,7 @@
 // @ts-check
 // Shows why events are late or missing.
-/* global $, count, fill, make, plural, say, seconds, show */
-/* exported kCloseReasons, showDelays, showGaps */
+/* global $, count, fill, make, plural, say, seconds, show, size */
+/* exported kCloseReasons, showDelays, showGaps, showMemory */
 
 /** @type {Record<string, string | undefined>} */
 const kGapReasons = {
@@ -23,6 +23,7 @@ const kCloseReasons = {
   replaced: 'a newer stream took over its client ID',
   disconnected: 'an administrator disconnected the client',
   deleted: 'one of its channels was deleted',
+  memory: 'the node was about to run out of memory',
   'max-age': 'it reached stream.max_age',
   shutdown: 'the node is shutting down',
   storage: 'older events could not be read from storage',
@@ -60,6 +61,26 @@ function showDelays(delays = {}) {
   say($('delay-queue'), count(delays.queued_reads ?? 0));
   say($('delay-advice'), delayAdvice(delays));
   show($('delays-section'), Object.keys(delays).length > 0);
+}
+
+/** What a node does at each level of memory pressure, from level 1 on. */
+const kMemoryActions = [
+  'rejecting new subscribers',
+  'rejecting new subscribers and closing stalled connections',
+  'rejecting new subscribers, closing stalled connections and evicting history',
+  'rejecting new subscribers, values, runs and large requests, and evicting history',
+  'rejecting new subscribers, values, runs and large requests, and closing some healthy streams',
+];
+
+/** @param {{ used_bytes: number, limit_bytes: number, pressure: number }} [memory] As in `/status`. */
+function showMemory(memory) {
+  // Behind a load balancer, the response can come from a node of an older version.
+  const { used_bytes: used = 0, limit_bytes: limit = 0, pressure = 0 } = memory ?? {};
+  const usage = limit > 0 ? `${size(used)} of ${size(limit)} · ${Math.floor((100 * used) / limit)}%` : '–';
+  say($('memory'), usage, pressure > 0 ? 'bad' : 'none');
+  const action = kMemoryActions[Math.min(pressure, kMemoryActions.length) - 1];
+  const advice = 'Add nodes, or give each node more memory.';
+  say($('memory-full'), action ? `This node is close to its memory limit, so it is ${action}. ${advice}` : '');
 }
 
 /**

@@ -45,7 +45,7 @@ const poll = {
     if (!problem) return say($('banner'), '');
     if (problem.status === 0) say($('ready'), 'unreachable', 'bad');
     if (!refused) return say($('banner'), `${problem.message}; retrying`);
-    for (const id of ['nodes', 'channels', 'warnings', 'refused']) $(id).replaceChildren();
+    for (const id of ['nodes', 'channels', 'warnings', 'refused', 'memory-full']) $(id).replaceChildren();
     for (const id of ['status-problem', 'channels-empty']) show($(id), true);
     for (const id of ['status-problem', 'channels-empty', 'ready']) say($(id), 'unavailable', 'none');
     for (const id of ['warnings-section', 'gaps-section', 'delays-section', 'refused-section']) show($(id), false);
@@ -81,6 +81,7 @@ const poll = {
         if (status.log) poll.filled = Date.now() - status.node.uptime_s * 1000 + kFilling;
         showStatus(status);
         showDelays(status.delays);
+        showMemory(status.memory);
         showClients(status.presence).catch(() => say($('here'), ''));
         const now = { at: performance.now(), ...status.cluster.totals };
         const rates = poll.sums ? ratesOf(poll.sums, now) : { published: null, delivered: null };

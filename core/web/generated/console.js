@@ -251,17 +251,24 @@ ient resumed from an ID of a node or an event log that no longer exists"};const 
 roxy closed the connection",unresponsive:"the client stopped responding",slow:"the client read too slowly",stalled:"the \
 client stopped reading",expired:"its credentials expired without a renewal",revoked:"its credentials were revoked",completed:"\
 the poll or run ended",replaced:"a newer stream took over its client ID",disconnected:"an administrator disconnected the\
- client",deleted:"one of its channels was deleted","max-age":"it reached stream.max_age",shutdown:"the node is shutting \
-down",storage:"older events could not be read from storage","node-behind":"the node was behind the client","unexpected-i\
-nput":"the client sent data on the stream"};const kSlowMs=500;function delayAdvice({lag_ms:lag=0,storage_read_ms:read=0,
-storage_write_ms:write=0}){if(read>=kSlowMs)return"Storage is slow, or the network between it and this node is.";if(lag>=
-kSlowMs)return"This node receives events late. Check its CPU, and its connection to storage or peers.";return write>=kSlowMs?
-"Storage was slow to accept the latest publish.":""}function showDelays(delays={}){const durations={lag:delays.lag_ms,read:delays.
-storage_read_ms,write:delays.storage_write_ms};for(const[name,ms]of Object.entries(durations)){const value=$(`delay-${name}`);
-show(value.parentElement,ms!==void 0);say(value,ms?seconds(ms/1e3):"< 1 ms",ms&&ms>=kSlowMs?"bad":"good")}show($("delay-\
-queue").parentElement,delays.queued_reads!==void 0);say($("delay-queue"),count(delays.queued_reads??0));say($("delay-adv\
-ice"),delayAdvice(delays));show($("delays-section"),Object.keys(delays).length>0)}function showGaps(metrics){const rows=[
-...metrics.matchAll(/^sse_stream_gap_reasons_total\{reason="(.+)"\} ([1-9]\d*)$/gm)];const reasonOf=([,reason])=>reason;
+ client",deleted:"one of its channels was deleted",memory:"the node was about to run out of memory","max-age":"it reache\
+d stream.max_age",shutdown:"the node is shutting down",storage:"older events could not be read from storage","node-behin\
+d":"the node was behind the client","unexpected-input":"the client sent data on the stream"};const kSlowMs=500;function delayAdvice({
+lag_ms:lag=0,storage_read_ms:read=0,storage_write_ms:write=0}){if(read>=kSlowMs)return"Storage is slow, or the network b\
+etween it and this node is.";if(lag>=kSlowMs)return"This node receives events late. Check its CPU, and its connection to\
+ storage or peers.";return write>=kSlowMs?"Storage was slow to accept the latest publish.":""}function showDelays(delays={}){
+const durations={lag:delays.lag_ms,read:delays.storage_read_ms,write:delays.storage_write_ms};for(const[name,ms]of Object.
+entries(durations)){const value=$(`delay-${name}`);show(value.parentElement,ms!==void 0);say(value,ms?seconds(ms/1e3):"<\
+ 1 ms",ms&&ms>=kSlowMs?"bad":"good")}show($("delay-queue").parentElement,delays.queued_reads!==void 0);say($("delay-queu\
+e"),count(delays.queued_reads??0));say($("delay-advice"),delayAdvice(delays));show($("delays-section"),Object.keys(delays).
+length>0)}const kMemoryActions=["rejecting new subscribers","rejecting new subscribers and closing stalled connections",
+"rejecting new subscribers, closing stalled connections and evicting history","rejecting new subscribers, values, runs a\
+nd large requests, and evicting history","rejecting new subscribers, values, runs and large requests, and closing some h\
+ealthy streams"];function showMemory(memory){const{used_bytes:used=0,limit_bytes:limit=0,pressure=0}=memory??{};const usage=limit>
+0?`${size(used)} of ${size(limit)} · ${Math.floor(100*used/limit)}%`:"–";say($("memory"),usage,pressure>0?"bad":"none");
+const action=kMemoryActions[Math.min(pressure,kMemoryActions.length)-1];const advice="Add nodes, or give each node more \
+memory.";say($("memory-full"),action?`This node is close to its memory limit, so it is ${action}. ${advice}`:"")}function showGaps(metrics){
+const rows=[...metrics.matchAll(/^sse_stream_gap_reasons_total\{reason="(.+)"\} ([1-9]\d*)$/gm)];const reasonOf=([,reason])=>reason;
 const update=(item,[,reason,total])=>{say(item.firstChild,`${reason}: ${plural(Number(total),"gap")}`);say(item.lastChild,
 kGapReasons[reason]??"")};fill($("gaps"),rows,reasonOf,()=>make("li",null,make("span"),make("small")),update);show($("ga\
 ps-section"),rows.length>0)}const kMostBacklog=1e3;const kNoAnswer={silent:"did not respond. It is unreachable or slow, \
@@ -318,32 +325,33 @@ nt").hidden)live.start();if(used!==token)return poll.run();const refused=problem
 poll.run,kEvery)},tell(problem,refused){document.body.classList.toggle("stale",problem!==void 0);document.body.classList.
 toggle("refused",refused);if(!problem)return say($("banner"),"");if(problem.status===0)say($("ready"),"unreachable","bad");
 if(!refused)return say($("banner"),`${problem.message}; retrying`);for(const id of["nodes","channels","warnings","refuse\
-d"])$(id).replaceChildren();for(const id of["status-problem","channels-empty"])show($(id),true);for(const id of["status-\
-problem","channels-empty","ready"])say($(id),"unavailable","none");for(const id of["warnings-section","gaps-section","de\
-lays-section","refused-section"])show($(id),false);const needed="To see status, channels and metrics, enter a token that\
- has the admin permission on *.";say($("banner"),`${needed} The node responded: ${problem.message}`);if(!token)$("access").
-open=true},timeOf(age2){const at=new Date(Date.now()-age2*1e3);return Number.isFinite(age2)&&at>poll.filled?at:null},async part(pathNow,how,shown){
-try{const path=pathNow();shown(await fetched(path,how),path)}catch(error){return error instanceof Refusal?error:new Refusal(
--1,`unexpected response: ${error.message}`)}},status(){return poll.part(()=>"status?channels=none&cluster=true","json",status=>{
-show($("status-problem"),false);poll.many=status.channels_total>kManyChannels;if(status.log)poll.filled=Date.now()-status.
-node.uptime_s*1e3+kFilling;showStatus(status);showDelays(status.delays);showClients(status.presence).catch(()=>say($("he\
-re"),""));const now={at:performance.now(),...status.cluster.totals};const rates=poll.sums?ratesOf(poll.sums,now):{published:null,
-delivered:null};poll.sums=now;for(const[name,rate]of Object.entries(rates))charts[name].add([rate]);charts.subscribers.add(
-[now.subscribers])})},metrics(){return poll.part(()=>"metrics","text",text=>{const now=latencyBuckets(text);charts.latency.
-add([.5,.99].map(share=>poll.last&&quantile(poll.last,now,share)));poll.last=now;showGaps(text);if(/^sse_node_tls_expiry_seconds /m.
-test(text))poll.scheme="https:"})},channels(){return poll.many&&poll.turn%5!==0?void 0:poll.list(channels.after)},list(after){
-channels.after=after;return poll.part(channels.path,"json",(list,path)=>path===channels.path()&&channels.show(list))}};function closeAccess(){
-$("access").open=false;$("access").firstElementChild.focus()}function useToken(text){token=text.trim();$("token").value=
-"";if(!token)$("try-token").value="";forgetAnswers();say($("access").firstElementChild,token?"Access token: in use":"Acc\
-ess token");closeAccess();say($("banner"),"");show($("links"),!token);if(!token)live.stop?.abort();else if($("live-stop").
-disabled&&!$("client").hidden)live.start();poll.run()}function on(id,type,handle){$(id).addEventListener(type,event=>{if(type===
-"submit")event.preventDefault();handle(event)})}function firstPage(){channels.past=[];return poll.list("")}on("access-fo\
-rm","submit",()=>useToken($("token").value));on("forget","click",()=>useToken(""));on("access","keydown",({key})=>key===
-"Escape"&&closeAccess());on("live-form","submit",live.start);on("live-stop","click",()=>live.stop?.abort());on("live-cle\
-ar","click",live.clear);on("live-channel","input",()=>live.exact=void 0);on("publish-form","submit",publish);on("publish\
--data","focus",({target})=>target.value===target.defaultValue&&target.select());on("filter","input",firstPage);on("sort",
-"change",firstPage);on("live-as","change",live.start);on("live-filter","input",live.filter);on("live-pause","click",()=>live.
-pause(!live.paused));on("user-form","submit",lookUp);on("try-form","submit",tryToken);on("first","click",firstPage);on("\
-previous","click",()=>poll.list(channels.past.pop()??""));on("next","click",()=>{$("next").disabled=true;channels.past.push(
-channels.after);return poll.list(channels.next)});document.addEventListener("visibilitychange",()=>{[poll.last,poll.sums]=
-[null,null];poll.run();live.turn()});poll.run();
+d","memory-full"])$(id).replaceChildren();for(const id of["status-problem","channels-empty"])show($(id),true);for(const id of[
+"status-problem","channels-empty","ready"])say($(id),"unavailable","none");for(const id of["warnings-section","gaps-sect\
+ion","delays-section","refused-section"])show($(id),false);const needed="To see status, channels and metrics, enter a to\
+ken that has the admin permission on *.";say($("banner"),`${needed} The node responded: ${problem.message}`);if(!token)$(
+"access").open=true},timeOf(age2){const at=new Date(Date.now()-age2*1e3);return Number.isFinite(age2)&&at>poll.filled?at:
+null},async part(pathNow,how,shown){try{const path=pathNow();shown(await fetched(path,how),path)}catch(error){return error instanceof
+Refusal?error:new Refusal(-1,`unexpected response: ${error.message}`)}},status(){return poll.part(()=>"status?channels=n\
+one&cluster=true","json",status=>{show($("status-problem"),false);poll.many=status.channels_total>kManyChannels;if(status.
+log)poll.filled=Date.now()-status.node.uptime_s*1e3+kFilling;showStatus(status);showDelays(status.delays);showMemory(status.
+memory);showClients(status.presence).catch(()=>say($("here"),""));const now={at:performance.now(),...status.cluster.totals};
+const rates=poll.sums?ratesOf(poll.sums,now):{published:null,delivered:null};poll.sums=now;for(const[name,rate]of Object.
+entries(rates))charts[name].add([rate]);charts.subscribers.add([now.subscribers])})},metrics(){return poll.part(()=>"met\
+rics","text",text=>{const now=latencyBuckets(text);charts.latency.add([.5,.99].map(share=>poll.last&&quantile(poll.last,
+now,share)));poll.last=now;showGaps(text);if(/^sse_node_tls_expiry_seconds /m.test(text))poll.scheme="https:"})},channels(){
+return poll.many&&poll.turn%5!==0?void 0:poll.list(channels.after)},list(after){channels.after=after;return poll.part(channels.
+path,"json",(list,path)=>path===channels.path()&&channels.show(list))}};function closeAccess(){$("access").open=false;$(
+"access").firstElementChild.focus()}function useToken(text){token=text.trim();$("token").value="";if(!token)$("try-token").
+value="";forgetAnswers();say($("access").firstElementChild,token?"Access token: in use":"Access token");closeAccess();say(
+$("banner"),"");show($("links"),!token);if(!token)live.stop?.abort();else if($("live-stop").disabled&&!$("client").hidden)
+live.start();poll.run()}function on(id,type,handle){$(id).addEventListener(type,event=>{if(type==="submit")event.preventDefault();
+handle(event)})}function firstPage(){channels.past=[];return poll.list("")}on("access-form","submit",()=>useToken($("tok\
+en").value));on("forget","click",()=>useToken(""));on("access","keydown",({key})=>key==="Escape"&&closeAccess());on("liv\
+e-form","submit",live.start);on("live-stop","click",()=>live.stop?.abort());on("live-clear","click",live.clear);on("live\
+-channel","input",()=>live.exact=void 0);on("publish-form","submit",publish);on("publish-data","focus",({target})=>target.
+value===target.defaultValue&&target.select());on("filter","input",firstPage);on("sort","change",firstPage);on("live-as",
+"change",live.start);on("live-filter","input",live.filter);on("live-pause","click",()=>live.pause(!live.paused));on("use\
+r-form","submit",lookUp);on("try-form","submit",tryToken);on("first","click",firstPage);on("previous","click",()=>poll.list(
+channels.past.pop()??""));on("next","click",()=>{$("next").disabled=true;channels.past.push(channels.after);return poll.
+list(channels.next)});document.addEventListener("visibilitychange",()=>{[poll.last,poll.sums]=[null,null];poll.run();live.
+turn()});poll.run();
