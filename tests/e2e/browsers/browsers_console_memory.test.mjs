@@ -17,14 +17,14 @@ scenario(
       limits: { memory: '8GiB' },
       channels: [{ match: 'table/*', latest: true }],
     });
-    // Values cannot be evicted, so these keep the usage above the lowest limit that a node accepts.
-    for (let i = 0; i < 64; i++) await publish(node, `/publish/table/${i}`, { data: 'x'.repeat(512 << 10) });
+    // Values cannot be evicted, so these alone fill the lower limit.
+    for (let i = 0; i < 128; i++) await publish(node, `/publish/table/${i}`, { data: 'x'.repeat(512 << 10) });
     const shown = await ConsolePage.open(stage, node, { size: { width: 390, height: 844 } });
     await shown.says('#memory[data-kind=none]', /^[\d.,]+ [MG]iB of 8 GiB · \d+%$/);
     assert.equal(await shown.text('#memory-full'), '');
 
-    await reload(node, (config) => (config.limits.memory = '32MiB'));
-    await shown.says('#memory[data-kind=bad]', / of 32 MiB · \d+%$/);
+    await reload(node, (config) => (config.limits.memory = '64MiB'));
+    await shown.says('#memory[data-kind=bad]', / of 64 MiB · \d+%$/);
     await shown.says('#memory-full', /close to its memory limit, so it is rejecting new subscribers/);
     await shown.says('#ready', /^ready$/);
     assert.ok(await shown.page.evaluate('document.documentElement.scrollWidth <= innerWidth'));
