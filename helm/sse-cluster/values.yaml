@@ -227,9 +227,9 @@ securityContext:
   runAsNonRoot: true
   capabilities:
     drop: [ALL]
-# CPU and memory requests and limits. Memory must cover history.budget, any current values, a base of 50 MiB, and about
-# 7 kB per user, or 41 kB if the node terminates TLS, plus 60 kB for each TLS handshake in progress.
-# See "Sizing" in the README.
+# CPU and memory requests and limits. A node detects its memory limit, and rejects new subscribers when it is nearly
+# full. Allow for history.budget, any current values, a base of 50 MiB, and about 7 kB per user, or 41 kB if the node
+# terminates TLS, and then add a quarter. See "Sizing" in the README.
 resources:
   requests:
     cpu: 100m

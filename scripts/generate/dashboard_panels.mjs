@@ -240,6 +240,27 @@ export const rows = [
     title: 'Memory and history',
     panels: [
       [
+        'Memory usage',
+        'bytes',
+        'Resident memory plus kernel memory for connections, and the memory limit of each node.',
+        [
+          ['sse_memory_used_bytes@', node],
+          ['sse_memory_limit_bytes@', `${node} limit`],
+        ],
+      ],
+      [
+        'Share of the memory limit',
+        'percentunit',
+        'Memory usage as a share of the limit. A node rejects new subscribers from 83%.',
+        [['sse_memory_used_bytes@ / sse_memory_limit_bytes@', node]],
+      ],
+      [
+        'Given up to save memory',
+        'cps',
+        'What the nodes reject, close or evict because of the memory limit or the buffer budget.',
+        [[by('action', 'sse_memory_limited_total'), '{{action}}']],
+      ],
+      [
         'History memory',
         'bytes',
         'Memory used by retained events, and its limit, history.budget.',
@@ -264,7 +285,7 @@ export const rows = [
       [
         'Evicted channels',
         'cps',
-        'Channels evicted to stay within limits.channels.',
+        'Channels evicted to stay within limits.channels or the memory limit.',
         [[perSecond('sse_channel_forgotten_total'), node]],
       ],
       [

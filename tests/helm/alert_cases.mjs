@@ -209,6 +209,24 @@ export const cases = {
     [{ 'process_open_fds a': still(99), 'process_max_fds a': still(100), 'sse_node_ready a': still(1) }, 10],
     [{ 'process_open_fds b': still(99), 'process_max_fds b': still(100), 'sse_node_ready a': still(1) }, 10],
   ],
+  SseClusterMemoryFull: [
+    ...above('sse_memory_pressure', 1, 0),
+    // The pressure alternates around its threshold, whereas a burst is over after three minutes.
+    [{ 'sse_memory_pressure a': '1 0 0 2 0 1 0 0 1 0 0 1' }, 11],
+    [{ 'sse_memory_pressure a': '0 1 4 1 0+0x20' }, 9],
+    // No scrape sees the pressure.
+    [{ 'sse_memory_pressure a': still(0), 'sse_memory_limited_total{action="stream rejected"} a': grows(5) }, 10],
+    [{ 'sse_memory_pressure a': still(0), 'sse_memory_limited_total{action="event evicted"} a': grows(5) }, 10],
+    // The alert stays pending when one signal takes over from the other.
+    [
+      {
+        'sse_memory_pressure a': '1+0x2 0+0x20',
+        'sse_memory_limited_total{action="stream rejected"} a': '0+0x3 5+5x20',
+      },
+      9,
+    ],
+    [{ 'sse_memory_pressure a': '1+0x20 0+0x20' }, 25],
+  ],
   SseClusterHistoryBudget: [
     [{ 'sse_channel_bytes a': still(96), 'sse_channel_budget_bytes a': still(100) }, 30],
     [{ 'sse_channel_bytes a': still(95), 'sse_channel_budget_bytes a': still(100) }, 30],

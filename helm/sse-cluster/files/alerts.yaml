@@ -42,7 +42,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} restarted {{ $value }} times in the last hour"
-          description: Each restart forces the node's subscribers to reconnect. Check the log before each restart, and look for out-of-memory kills (see history.budget) and liveness probes that are too strict.
+          description: Each restart forces the node's subscribers to reconnect. Check the log before each restart, and look for out-of-memory kills (see limits.memory) and liveness probes that are too strict.
           runbook: docs/commands.md#exit-statuses
       - alert: SseClusterReloadRefused
         expr: sse_node_reload_failed == 1
@@ -376,12 +376,22 @@ groups:
 
   - name: sse-cluster-limits
     rules:
+      # A full node alternates between rejecting and admitting streams, so a scrape can see a pressure of 0. The counter
+      # covers the time between scrapes, and the windows bridge short pauses.
+      - alert: SseClusterMemoryFull
+        expr: max_over_time(sse_memory_pressure[3m]) > 0 or sum without (action) (increase(sse_memory_limited_total{action="stream rejected"}[3m])) > 0
+        for: 8m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is close to its memory limit and is rejecting new subscribers"
+          description: The node has been full for about 5 minutes or more. It stays ready and serves the subscribers that it has. sse_memory_limited_total shows what else it has rejected, closed or evicted. Add nodes, or give each node more memory.
+          runbook: docs/troubleshooting.md#the-node-uses-too-much-memory
       - alert: SseClusterAcceptPaused
         expr: increase(sse_server_accept_paused_total{port="http"}[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} intermittently stops accepting connections"
-          description: The node has run out of file descriptors or reached limits.connections; see accept-paused in the log. Increase LimitNOFILE= or limits.connections, or add nodes.
+          description: The node has run out of file descriptors, or has reached limits.connections or its memory limit; see accept-paused in the log. Increase that limit (LimitNOFILE= for file descriptors), or add nodes.
           runbook: docs/sizing.md#tuning
       - alert: SseClusterOverload
         expr: increase(sse_server_overload_total[5m]) > 0
@@ -436,7 +446,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is evicting the beginning of runs that are still in progress"
-          description: A page that reloads during a run, such as an LLM response, receives a gap. Increase history.budget, give runs a shorter ttl, or use a persistent transport.
+          description: A page that reloads during a run, such as an LLM response, receives a gap. Increase history.budget or the node's memory, give runs a shorter ttl, or use a persistent transport.
           runbook: docs/sizing.md#memory-for-answers
       - alert: SseClusterChannelsForgotten
         expr: increase(sse_channel_forgotten_total[15m]) > 0
@@ -444,7 +454,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is evicting channels"
-          description: "{{ $value | humanize }} channels were evicted in the last 15 minutes to stay within limits.channels. Increase the limit, or find out what is creating so many channels."
+          description: "{{ $value | humanize }} channels were evicted in the last 15 minutes to stay within limits.channels or the node's memory limit. Increase that limit, or find out what is creating so many channels."
           runbook: docs/limits.md#publishing-and-history
       - alert: SseClusterLogDropped
         expr: increase(sse_observe_log_dropped_total[10m]) > 0
