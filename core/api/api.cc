@@ -19,16 +19,16 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
       loop_(loop),
       streamer_(streamer),
       appender_(*node.publishing, loop),
-      publisher_({appender_, node.refusals, *node.log, loop.pauses()}),
+      publisher_({appender_, node.refusals, *node.log, loop.pauses(), node.memory->buffers()}),
       errors_({publisher_, node.refusals, *node.log, node.cors, node.trusted_proxies, loop}),
-      waiting_(publisher_),
+      waiting_(publisher_, node.memory->buffers()),
       authorizer_(
           {node.auth, node.auth_cookie, node.trusted_proxies, errors_, waiting_, node.counters->undecided, loop}),
       publishes_({authorizer_, errors_, publisher_, *node.counters, *node.info, appender_, node.publish_rates,
                   node.transport, node.original_nodes, node.trusted_proxies, loop}),
       grows_({node, authorizer_, errors_, publishes_, publisher_, appender_, waiting_, loop}),
       stream_admission_({node.state, node.can_read_log, node.publishing->has_incomplete_import, *node.clients,
-                         node.loops, streamer, *node.counters, number}),
+                         node.loops, streamer, *node.counters, number, *node.memory, loop}),
       views_(*node.journal, waiting_, loop),
       starts_(*node.journal, *node.others, node.publishing->log, *node.counters, loop),
       subscribes_({errors_, authorizer_, waiting_, stream_admission_, views_, starts_, streamer, *node.presence,
@@ -237,7 +237,10 @@ bool Api::upgrade(server::Exchange& exchange, const http::Head& head) const {
   answer += "\r\n\r\n";
   const std::string name(protocol);
   loop_.remove(connection.id().fd);
+  const bool is_over_limit = connection.seat().isOverLimit();
   auto socket = connection.detach(&received);
+  // A link stays open, so it must not keep a place in the reserve. The transport limits its links itself.
+  if (is_over_limit) socket.ticket = {};
   const auto sent = socket.send(answer);
   if (sent == static_cast<ssize_t>(answer.size())) node_.upgrades.take(name, address, received, std::move(socket));
   return true;

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "base/places.h"
 #include "channel/journal.h"
 #include "cluster/peer_counts.h"
+#include "memory/budget.h"
 #include "net/address.h"
 #include "net/event_loop.h"
 #include "presence/presence.h"
@@ -132,6 +134,7 @@ struct ApiMetrics : publish::Counters {
 /// and `loops`, which follow before the first request; after that it is safe from any thread.
 struct Node {
   const NodeInfo* info = nullptr;
+  memory::Budget* memory = nullptr;
   channel::Journal* journal = nullptr;
   publish::Shared* publishing = nullptr;
   stream::ClientRegistry* clients = nullptr;
@@ -156,6 +159,8 @@ struct Node {
   access::PublishRates publish_rates;
   access::WriterQuota writer_quota;
   access::WriterQuota body_quota;  ///< for bodies that a protocol plugin lets be larger or slower than usual
+  /// For the bodies of Edits that wait for the event log. It is shared because a request may outlive its handler.
+  std::shared_ptr<access::WriterQuota> edit_quota = std::make_shared<access::WriterQuota>();
   access::StateReserve state_reserve;
   std::vector<LoopHandle> loops;
   access::AddressSet original_nodes;  ///< from where `been_to` counts

@@ -62,7 +62,8 @@ inline constexpr std::array kOptions = std::to_array<Option>({
      .type = OptionType::Size,
      .default_text = nullptr,
      .help = "memory limit for long, incomplete lines buffered for open PUT requests; one identity may use half; "
-             "defaults to a quarter of history.budget, but at least four times limits.body",
+             "defaults to a quarter of history.budget or half of the buffer budget, whichever is less, but at least "
+             "four times limits.body",
      .min = 64 << 10,
      .reload = true},
 });

@@ -13,8 +13,11 @@ std::size_t sizeOf(const Request& request) {
 
 }  // namespace
 
-KeptRequest::KeptRequest(const Request& request)
-    : connection_(request.connection.id()), verb_(request.verb), head_(request.head) {
+KeptRequest::KeptRequest(const Request& request, memory::BufferBudget& buffers)
+    : connection_(request.connection.id()),
+      verb_(request.verb),
+      charge_(buffers, memory::Use::Waiting, request.body.size()),
+      head_(request.head) {
   text_.reserve(sizeOf(request));  // a reallocation would invalidate the views
   for (auto* view : {&head_.method_text, &head_.target, &head_.path, &head_.query}) *view = own(*view);
   headers_.reserve(request.head.headers().size());

@@ -7,6 +7,7 @@
 
 #include "api/routes.h"
 #include "http/head.h"
+#include "memory/buffer_budget.h"
 #include "server/exchange.h"
 
 namespace sse::api {
@@ -24,7 +25,8 @@ struct Request {
 /// A copy of a request that owns its strings, kept while the request waits. It is immutable and cannot be moved.
 class KeptRequest {
  public:
-  explicit KeptRequest(const Request& request);
+  /// The copy of the body is charged to `buffers`.
+  KeptRequest(const Request& request, memory::BufferBudget& buffers);
   KeptRequest(const KeptRequest&) = delete;
   KeptRequest& operator=(const KeptRequest&) = delete;
 
@@ -39,6 +41,7 @@ class KeptRequest {
 
   const server::ConnectionId connection_;
   const Verb verb_;
+  const memory::Charge charge_;
   std::string text_;  ///< all strings of the request, concatenated; the views below point into it
   http::HeadFields head_;
   std::vector<http::Header> headers_;

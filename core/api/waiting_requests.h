@@ -21,7 +21,7 @@ class WaitingRequests {
   using Ticket = std::uint64_t;
 
   /// `publisher` is flushed before a request is suspended, because responses must be sent in request order.
-  explicit WaitingRequests(Publisher& publisher) : publisher_(publisher) {}
+  WaitingRequests(Publisher& publisher, memory::BufferBudget& buffers) : publisher_(publisher), buffers_(buffers) {}
   /// Must be called before the first request. [loop]
   void attach(server::HttpServer& server) { server_ = &server; }
 
@@ -32,7 +32,7 @@ class WaitingRequests {
   void keep(Ticket ticket, const Request& request) {
     publisher_.flush();
     request.connection.hold();
-    waiting_.try_emplace(ticket, request);
+    waiting_.try_emplace(ticket, request, buffers_);
   }
 
   /// Suspends the request under a new ticket, and returns that ticket. [loop]
@@ -80,6 +80,7 @@ class WaitingRequests {
     if (const auto waiting = on_hang_up_.extract(id)) waiting.mapped()();
   }
 
+  [[nodiscard]] memory::BufferBudget& buffers() const { return buffers_; }
   /// Returns the most recently issued ticket. [loop]
   [[nodiscard]] Ticket newest() const { return newest_; }
   /// Returns the ticket of the oldest waiting request, or the next ticket to be issued if none is waiting. [loop]
@@ -87,6 +88,7 @@ class WaitingRequests {
 
  private:
   Publisher& publisher_;
+  memory::BufferBudget& buffers_;
   server::HttpServer* server_ = nullptr;
   Ticket newest_ = 0;
   std::map<Ticket, KeptRequest> waiting_;

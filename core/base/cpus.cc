@@ -4,59 +4,13 @@
 #include <cmath>
 #include <fstream>
 #include <sched.h>
-#include <sstream>
-#include <string>
-#include <string_view>
+
+#include "base/cgroup.h"
 
 namespace sse::base {
 namespace {
 
 namespace fs = std::filesystem;
-
-/// Where the cgroups that may limit CPUs are to be found.
-struct Hierarchy {
-  bool second = false;  ///< version 2
-  std::string mounted;  ///< the cgroup that is seen at `at`
-  std::string at;
-};
-
-bool lists(std::string_view commas, std::string_view word) {
-  const auto padded = "," + std::string(commas) + ",";
-  return padded.find("," + std::string(word) + ",") != std::string::npos;
-}
-
-/// Version 1 where it has the controller; both may be mounted.
-std::optional<Hierarchy> hierarchy(const fs::path& root) {
-  std::optional<Hierarchy> found;
-  std::ifstream file(root / "proc/self/mountinfo");
-  for (std::string line; std::getline(file, line);) {
-    std::istringstream fields(line);
-    std::string skip;
-    std::string type;
-    std::string options;
-    Hierarchy each;
-    fields >> skip >> skip >> skip >> each.mounted >> each.at;
-    while (fields >> skip && skip != "-") continue;
-    fields >> type >> skip >> options;
-    each.second = type == "cgroup2";
-    if (type == "cgroup" && lists(options, "cpu")) return each;
-    if (each.second && !found) found = each;
-  }
-  return found;
-}
-
-/// The cgroup of this process, as its hierarchy names it.
-std::string ownCgroup(const fs::path& root, bool second) {
-  std::ifstream file(root / "proc/self/cgroup");
-  for (std::string line; std::getline(file, line);) {
-    const auto first = line.find(':');
-    const auto last = line.find(':', first + 1);
-    if (last == std::string::npos) continue;
-    const auto controllers = line.substr(first + 1, last - first - 1);
-    if (second ? controllers.empty() : lists(controllers, "cpu")) return line.substr(last + 1);
-  }
-  return {};
-}
 
 std::optional<double> quotaOf(const fs::path& folder, bool second) {
   double quota = 0;
@@ -75,17 +29,12 @@ std::optional<double> quotaOf(const fs::path& folder, bool second) {
 }  // namespace
 
 std::optional<double> cpuQuota(const fs::path& root) {
-  const auto found = hierarchy(root);
-  if (!found) return std::nullopt;
-  const auto top = root / fs::path(found->at).relative_path();
-  // A container sees its own cgroup at the top, however it is called outside.
-  const auto below = fs::path(ownCgroup(root, found->second)).lexically_relative(found->mounted);
-  auto folder = below.empty() || *below.begin() == ".." ? top : (top / below).lexically_normal();
+  const auto cgroups = cgroupsOf("cpu", root);
   std::optional<double> least;
-  for (;; folder = folder.parent_path()) {
-    if (const auto quota = quotaOf(folder, found->second)) least = std::min(least.value_or(*quota), *quota);
-    if (folder == top || folder == folder.parent_path()) return least;
+  for (const auto& folder : cgroups.folders) {
+    if (const auto quota = quotaOf(folder, cgroups.is_version_2)) least = std::min(least.value_or(*quota), *quota);
   }
+  return least;
 }
 
 unsigned grantedCpus(unsigned most) {

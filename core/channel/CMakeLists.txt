@@ -1,1 +1,1 @@
-sse_room(channel ROOMS match base)
+sse_room(channel ROOMS match memory base)

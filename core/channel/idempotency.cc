@@ -59,7 +59,7 @@ void IdempotencyIndex::grow() {
 
 void IdempotencyIndex::expire(Order& order, std::size_t lasting, std::int64_t now_us) {
   constexpr std::size_t kAhead = 8;
-  while (order.size() > lasting && (order.front().until <= now_us || order.size() >= kMaxKeys)) {
+  while (order.size() > lasting && (order.front().until <= now_us || order.size() >= max_keys_)) {
     if (order.size() > kAhead) base::prefetch(&slots_[order[kAhead].hash & (slots_.size() - 1)]);
     erase(order.front());
     order.pop_front();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <deque>
@@ -38,6 +39,11 @@ class IdempotencyIndex {
   [[nodiscard]] std::optional<Known> find(std::string_view key, std::int64_t now_us) const;
   /// `position` is the event's position in this node's journal.
   void remember(std::string_view key, const Identity& identity, std::int64_t now_us, std::uint64_t position = 0);
+  /// Keeps fewer than kMaxKeys if they would need more than `bytes`.
+  void limitMemory(std::size_t bytes) {
+    constexpr std::size_t kBytesPerKey = sizeof(Record) + 4 * sizeof(Slot);
+    max_keys_ = std::clamp<std::size_t>(bytes / kBytesPerKey, 1, kMaxKeys);
+  }
   /// Loads what `find` needs for this key into the CPU's cache.
   void prefetch(std::string_view key) const;
 
@@ -68,6 +74,7 @@ class IdempotencyIndex {
   std::vector<Slot> slots_ = std::vector<Slot>(16);
   Order of_publishers_;
   Order of_inputs_;
+  std::size_t max_keys_ = kMaxKeys;
 };
 
 /// The 24 bytes for a publish. [any]

@@ -39,6 +39,8 @@ class Intake {
   void publish(Submission& submission, std::int64_t now_us);
   /// Prepares the CPU's cache for a `publish` of this entry that follows soon.
   void prefetchKey(const Entry& entry) const;
+  /// Limits the memory of the remembered idempotency keys.
+  void limitKeys(std::size_t bytes) { idempotency_.limitMemory(bytes); }
   /// Validates submissions when the transport has an event log. Rejects those that break the rules for current values
   /// (see ValueIntake), and those whose channel's run has ended. An event that is already stored is rejected if it
   /// follows the run's end or its mark was not accepted.

@@ -226,6 +226,12 @@ void Journal::setLimits(const Limits& limits) {
   parts_.retention.setLimits(limits);
 }
 
+void Journal::setShares(const memory::Shares& shares) {
+  const base::Lock lock(parts_.mutex);
+  parts_.retention.setShares(shares);
+  parts_.intake.limitKeys(shares.keys);
+}
+
 void Journal::append(std::span<Submission> submissions, std::int64_t now_us) {
   std::uint64_t head = 0;
   {
@@ -502,7 +508,7 @@ void Journal::eachCheckpoint(const std::function<void(const Checkpoint&)>& look)
 
 std::size_t Journal::budget() const {
   const base::Lock lock(parts_.mutex);
-  return parts_.retention.limits().budget;
+  return parts_.retention.budget();
 }
 
 std::size_t Journal::subscribers(std::string_view channel) const {

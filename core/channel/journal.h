@@ -65,7 +65,10 @@ class Journal final : public sse::Journal {
   void setSkipped(const LogRangesSkipped& skipped);
   /// Removes what is too old, at most `max_entries` entries and channels. True if there is more to do. [any]
   bool sweep(std::int64_t now_us, std::size_t max_entries);
+  /// Ignores Limits::memory. [any]
   void setLimits(const Limits& limits);
+  /// Sets how much the node's memory allows. The next appends and sweeps evict what exceeds it. [any]
+  void setShares(const memory::Shares& shares);
 
   // Reading by loops.
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "match/pattern.h"
+#include "memory/shares.h"
 
 namespace sse {
 class Settings;
@@ -49,6 +50,7 @@ struct Limits {
   match::PatternList groups;              ///< channels with a policy of their own
   std::vector<Policy> policies;           ///< one for each of `groups`
   bool ages_differ = false;               ///< some of them say how long events are kept
+  memory::Shares memory;                  ///< what the node's memory allows now; see Journal::setShares
 
   static Limits from(const Settings& settings);
 };

@@ -109,7 +109,8 @@ Totals Listing::totals() const {
   const auto& store = parts_.store;
   const auto& retention = parts_.retention;
   return {store.channels().size(),   store.events(),     store.bytes(),
-          retention.limits().budget, retention.losses(), retention.runs};
+          retention.limits().budget, retention.losses(), retention.runs,
+          retention.evictableBytes()};
 }
 
 }  // namespace sse::channel

@@ -90,7 +90,8 @@ struct Losses {
   std::uint64_t by_channel = 0;    ///< entries: history.max_events and max_bytes, with the backlog
   std::uint64_t by_age = 0;        ///< entries: history.max_age
   std::uint64_t by_budget = 0;     ///< entries: history.budget
-  std::uint64_t of_growing = 0;    ///< of these, those of runs that had not ended
+  std::uint64_t by_memory = 0;     ///< of these, those below history.budget: the memory limit
+  std::uint64_t of_growing = 0;    ///< of `by_budget`, those of runs that had not ended
   std::int64_t budget_age_us = 0;  ///< how long the last of `by_budget` had been here
   std::uint64_t channels = 0;      ///< forgotten for others to have room: limits.channels
   std::uint64_t by_growth = 0;     ///< entries: grow.max_bytes
@@ -152,6 +153,7 @@ struct Totals {
   std::size_t budget = 0;  ///< most bytes, as the limits say now
   Losses lost;
   RunCounts runs = {};
+  std::size_t evictable = 0;  ///< see Retention::evictableBytes
 };
 
 }  // namespace sse::channel

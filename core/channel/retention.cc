@@ -13,6 +13,7 @@ namespace {
 /// An idle writer appends three marks per timeout. This is the time allowed for such a mark to reach other nodes.
 constexpr std::int64_t kMarkWayMs = 500;
 constexpr std::int64_t kAwaitedViewUs = 1'000'000;
+constexpr std::int64_t kJustUsedUs = 200'000;
 constexpr std::size_t kSparedPerEviction = 8;
 /// Memory used by a channel with a run, excluding its name and the data that its marks have set.
 constexpr std::size_t kStateBytes = sizeof(StoredLog) + sizeof(LocalRunState) + 320;
@@ -118,6 +119,8 @@ bool Retention::shrinkIdleViews(std::int64_t now_us) {
 /// Evicts idle channels until another one fits. Channels with events that the transport has not read yet may exceed the
 /// limit, just as those events may exceed the history limits, so that a batch for many channels reaches the peers.
 bool Retention::makeRoom() {
+  // Two, so that the number of channels falls while new ones are created.
+  if (evictChannelForMemory()) evictChannelForMemory();
   while (store_.channels().size() >= limits_.channels) {
     const StoredLog* oldest = store_.idle.oldest();
     if (oldest == nullptr) return false;
@@ -135,6 +138,56 @@ void Retention::enforce(StoredLog& log) {
     if (of_run == nullptr) lookahead.beforeDrop(*store_.oldest());
     evictForBudget(of_run != nullptr ? *of_run : *store_.oldest());
   }
+  // An append evicts about its own size. If the share has shrunk by more, sweeps do the rest in slices.
+  if (!exceedsMemory() || store_.newest() == nullptr) return;
+  const std::size_t until = store_.bytes() - std::min(store_.bytes(), 2 * store_.newest()->footprint());
+  while (store_.bytes() > until && evictEventForMemory()) {
+  }
+}
+
+bool Retention::evictEventForMemory() {
+  if (!exceedsMemory() || store_.bytes() <= limits_.memory.min_history || store_.oldest() == store_.newest()) {
+    return false;
+  }
+  const Entry* of_run = oldestOfEndedRuns();
+  const auto before = losses_.by_budget;
+  evictForBudget(of_run != nullptr ? *of_run : leastNeeded());
+  losses_.by_memory += losses_.by_budget - before;
+  return true;
+}
+
+/// Returns the oldest entry that no reader or peer is waiting for. If the oldest entries are all awaited, returns the
+/// one from the largest log, so that a flood in one channel does not disconnect the subscribers of the others.
+const Entry& Retention::leastNeeded() const {
+  constexpr std::size_t kMaxPassed = 256;
+  const Entry* largest = store_.oldest();
+  const Entry* entry = largest;
+  for (std::size_t passed = 0; passed < kMaxPassed && entry != store_.newest(); ++passed) {
+    const StoredLog& log = Store::logOf(*entry);
+    const bool is_fresh = entry->appendedAt() + limits_.burst_us > latest_us_;
+    const bool is_unsent = entry->identity().origin == own_ && unread(entry);
+    if (!is_fresh || !(is_unsent || log.loops.readers != 0 || store_.isInSeveralLogs(*entry))) return *entry;
+    if (log.bytes() > Store::logOf(*largest).bytes()) largest = entry;
+    entry = Store::next(*entry);
+  }
+  return *largest;
+}
+
+/// Evicts the least recently used channel if it has no events left. One whose run is open or consists of Edits is
+/// passed over, because that state may exist nowhere else.
+bool Retention::evictChannelForMemory() {
+  StoredLog* log = exceedsMemory() ? store_.idle.oldestChannel() : nullptr;
+  // A channel that has just been used may be one that the current append has created and is about to fill.
+  if (log == nullptr || log->idle.last_used + kJustUsedUs > latest_us_) return false;
+  if (log->run() != nullptr && (log->run()->edited || awaitsWriter(*log, latest_us_))) {
+    store_.idle.touch(*log, latest_us_);
+    return true;
+  }
+  if (log->size() > 0) return false;
+  if (log->growth) forgetRunState(*log);
+  forget(*log);
+  ++losses_.channels;
+  return true;
 }
 
 /// Returns the oldest entry of the run that ended first, or null. Skips runs that peers or live readers have not had
@@ -188,7 +241,7 @@ std::size_t Retention::enforce(StoredLog& log, std::size_t most) {
   std::size_t done = 0;
   for (; over(0) && (over(1) || !needed()); ++done) {
     // A batch arrives all at once. Unless memory is short, keep it until readers and peers have had time to read it.
-    const bool may_stay = awaited(*log.at(0), log) && !over(limits_.burst) && store_.bytes() < limits_.budget / 4 * 3;
+    const bool may_stay = awaited(*log.at(0), log) && !over(limits_.burst) && store_.bytes() < budget() / 4 * 3;
     if (may_stay || done == most) {
       swollen_.insert(&log);
       break;

@@ -84,14 +84,25 @@ class LossOrder {
 ///
 /// When the budget is exceeded, the oldest entry of all is evicted. However, while runs use more than half of the
 /// budget, ended runs are evicted first.
+///
+/// The node's memory can allow less than the budget; see memory::Shares. Ended runs then always go first, channels
+/// without events or readers are evicted too, and events that are still on their way to readers or peers go last.
 class Retention {
  public:
   Retention(const Tag& own, Store& store, const Limits& limits)
       : own_(own), store_(store), limits_(limits), policies_(limits) {}
 
   void setLimits(const Limits& limits) {
-    limits_ = limits;
+    setShares(std::exchange(limits_, limits).memory);
     policies_.take(limits);
+  }
+  void setShares(const memory::Shares& shares) { limits_.memory = shares; }
+  /// Returns how many bytes of events the journal keeps now.
+  [[nodiscard]] std::size_t budget() const { return std::min(limits_.budget, limits_.memory.history); }
+  /// Returns the memory of the events, and of the channels without readers.
+  [[nodiscard]] std::size_t evictableBytes() const {
+    constexpr std::size_t kChannelBytes = 512;
+    return store_.bytes() + store_.idle.channels() * kChannelBytes;
   }
   [[nodiscard]] const Limits& limits() const { return limits_; }
   [[nodiscard]] const Policy& policyOf(const StoredLog& log) const { return policies_.of(log); }
@@ -175,6 +186,11 @@ class Retention {
   std::size_t enforce(StoredLog& log, std::size_t most);
   bool makeRoom();
   [[nodiscard]] const Entry* oldestOfEndedRuns();
+  [[nodiscard]] bool exceedsMemory() const { return evictableBytes() > limits_.memory.history; }
+  /// Each of these does one step toward memory::Shares::history, and returns false if there is none to do.
+  bool evictEventForMemory();
+  bool evictChannelForMemory();
+  [[nodiscard]] const Entry& leastNeeded() const;
   void evictForBudget(const Entry& entry);
   void evictOldest(StoredLog& log);
   void dropOldest(StoredLog& log, bool is_deletion = false);

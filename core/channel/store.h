@@ -37,6 +37,9 @@ class IdleOrder {
   [[nodiscard]] StoredLog* oldest() const;
   /// Returns the least recently used view, or null if there is none.
   [[nodiscard]] StoredLog* oldestView() const { return views_.oldest; }
+  /// Returns the least recently used channel, or null if there is none.
+  [[nodiscard]] StoredLog* oldestChannel() const { return channels_.oldest; }
+  [[nodiscard]] std::size_t channels() const { return channels_.size; }
   [[nodiscard]] std::size_t views() const { return views_.size; }
 
  private:

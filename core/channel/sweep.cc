@@ -31,6 +31,13 @@ std::size_t Retention::Sweep::advance(std::size_t max) {
   done += sweepByPolicy(max - done);
   done += sweepIdle(max - done);
   done += sweepState(max - done);
+  done += sweepForMemory(max - done);
+  return done;
+}
+
+std::size_t Retention::Sweep::sweepForMemory(std::size_t max) {
+  std::size_t done = 0;
+  while (done < max && (owner_.evictChannelForMemory() || owner_.evictEventForMemory())) ++done;
   return done;
 }
 

@@ -25,6 +25,7 @@ class Retention::Sweep {
   std::size_t sweepRun(StoredLog& log, std::size_t max);
   std::size_t sweepIdle(std::size_t max);
   std::size_t sweepState(std::size_t max);
+  std::size_t sweepForMemory(std::size_t max);
   [[nodiscard]] bool outlives(const StoredLog& log) const;
 
   Retention& owner_;

@@ -77,6 +77,9 @@ void Http2Request::addBody(std::string_view bytes, std::size_t limit) {
   if (body_.size() + bytes.size() > limit) {
     return refuse(413, tooLarge(limit, "more"));
   }
+  // Growing by doubling would need up to twice the memory of the body. Beyond the first window, it has a reservation.
+  constexpr std::size_t kFirstWindow = 64 << 10;
+  if (body_.size() >= kFirstWindow && length_ > body_.capacity() && length_ <= limit) body_.reserve(length_);
   body_ += bytes;
 }
 

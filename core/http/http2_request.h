@@ -46,6 +46,12 @@ class Http2Request {
   [[nodiscard]] bool fieldsEnded() const { return fields_ended_; }
   [[nodiscard]] bool finished() const { return finished_; }
   [[nodiscard]] std::size_t bodySize() const { return body_.size(); }
+  /// The length that the request has announced, or 0.
+  [[nodiscard]] std::uint64_t announcedLength() const { return length_; }
+  /// The memory of its fields and of its body so far.
+  [[nodiscard]] std::size_t bufferedSize() const {
+    return path_.size() + cookie_.size() + fields_.size() + body_.size() + pieces_.size();
+  }
   /// Set where it is to be refused.
   [[nodiscard]] const Problem& problem() const { return problem_; }
   /// A copy of the head, as of HTTP/1.1. [before endFields]
@@ -56,6 +62,7 @@ class Http2Request {
 
   BodyTerms terms;
   std::unique_ptr<BodyRoom> room;  ///< of a large or slow body
+  std::size_t unacknowledged = 0;  ///< bytes of the body for which the stream's window has not been opened again
 
  private:
   void takeLength(std::string_view value);

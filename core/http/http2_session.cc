@@ -137,6 +137,8 @@ struct Http2Session::Callbacks {
       nghttp2_option_set_max_deflate_dynamic_table_size(out, 0);
       nghttp2_option_set_no_closed_streams(out, 1);
       nghttp2_option_set_no_auto_window_update(out, 1);
+      // nghttp2's own limit of 33 resets per second also counts subscribers that leave. `onReset` replaces it.
+      nghttp2_option_set_stream_reset_rate_limit(out, UINT32_MAX, UINT32_MAX);
       return out;
     }();
     return made;
@@ -232,6 +234,16 @@ void Http2Session::consume(const Http2Stream& stream, std::size_t size) {
   nghttp2_session_consume_stream(session_, stream.stream_id, size);
 }
 
+void Http2Session::continueBody(const Http2Stream& stream) {
+  if (stream.incoming->unacknowledged > 0) consume(stream, std::exchange(stream.incoming->unacknowledged, 0));
+}
+
+bool Http2Session::canSend(const Http2Stream& stream, std::size_t size) const {
+  const auto window = std::min(nghttp2_session_get_remote_window_size(session_),
+                               nghttp2_session_get_stream_remote_window_size(session_, stream.stream_id));
+  return std::cmp_greater_equal(window, size);
+}
+
 void Http2Session::resume(const Http2Stream& stream) { nghttp2_session_resume_data(session_, stream.stream_id); }
 
 void Http2Session::reset(const Http2Stream& stream) {
@@ -293,7 +305,7 @@ bool Http2Session::onFrameBegin(const Http2FrameWalk::Head& head) {
   switch (head.type) {
     case NGHTTP2_CONTINUATION: return ++continuations_ <= limits_.continuations || drop(Http2Flood::Continuations);
     case NGHTTP2_HEADERS: return onHeadersBegin(head.stream);
-    case NGHTTP2_RST_STREAM: return resets_.take(limits_.resets, now_ms_) || drop(Http2Flood::Resets);
+    case NGHTTP2_RST_STREAM: return onReset(head.stream) || drop(Http2Flood::Resets);
     case NGHTTP2_WINDOW_UPDATE: return onWindowUpdate() || drop(Http2Flood::Windows);
     case NGHTTP2_PRIORITY:  // RFC 9113 6.3, RFC 7540 5.3.1; nghttp2 does not look at it
       if (head.stream == 0 || head.depends_on == head.stream) return false;
@@ -310,6 +322,18 @@ bool Http2Session::onFrameBegin(const Http2FrameWalk::Head& head) {
 bool Http2Session::onWindowUpdate() {
   if (updates_earned_ == 0) return updates_.take(Http2Limits::kUpdates, now_ms_);
   --updates_earned_;
+  return true;
+}
+
+/// A proxy resets one stream for each user who leaves, and its reset can cross the end of the response.
+bool Http2Session::onReset(std::int32_t id) {
+  last_reset_id_ = id;
+  const Http2Stream* stream = find(id);
+  const bool is_ordinary = stream != nullptr ? stream->isEstablished() : late_resets_ > 0;
+  if (!is_ordinary) return resets_.take(limits_.resets, now_ms_);
+  if (stream == nullptr) --late_resets_;
+  // Go's client can send a PING with its reset.
+  controls_.left = std::min<double>(controls_.left + 1, limits_.controls);
   return true;
 }
 
@@ -341,6 +365,7 @@ int Http2Session::onField(std::int32_t id, std::string_view name, std::string_vi
   Http2Stream* stream = find(id);
   if (stream == nullptr || !stream->incoming || stream->incoming->fieldsEnded()) return 0;
   stream->incoming->addField(name, value, limits_.headers);
+  stream->onBuffered(0);
   const bool bomb = stream->incoming->listSize() > Http2Limits::kListSizes * limits_.headers;
   return !bomb || drop(Http2Flood::Headers) ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
 }
@@ -366,11 +391,15 @@ void Http2Session::onData(std::int32_t id, std::string_view bytes, bool last) {
   Http2Stream* stream = find(id);
   if (stream != nullptr && stream->incoming && stream->incoming->inPieces()) {
     if (stream->incoming->addPiece(bytes)) stream->onPieces();
+    return stream->onBuffered(bytes.size());
+  }
+  if (stream == nullptr || !stream->incoming || stream->incoming->problem().status != 0) {
+    if (!last) nghttp2_session_consume_stream(session_, id, bytes.size());
     return;
   }
-  if (!last) nghttp2_session_consume_stream(session_, id, bytes.size());
-  if (stream == nullptr || !stream->incoming || stream->incoming->problem().status != 0) return;
   auto& request = *stream->incoming;
+  if (!last) request.unacknowledged += bytes.size();
+  stream->onBuffered(bytes.size());
   const std::size_t before = request.bodySize();
   if (bodies_ + bytes.size() > Http2Limits::kBodies * request.terms.most) {
     request.refuse(503, "body: too much request data is buffered on this connection; retry later");
@@ -380,12 +409,15 @@ void Http2Session::onData(std::int32_t id, std::string_view bytes, bool last) {
     if (request.isSlow()) stream->onPieces();
   }
   bodies_ += request.bodySize() - before;
-  if (request.problem().status != 0) complete(*stream);
+  if (request.problem().status == 0) return;
+  continueBody(*stream);
+  complete(*stream);
 }
 
 void Http2Session::refuse(Http2Stream& stream, int status, std::string_view detail) {
   bodies_ -= std::min(bodies_, stream.incoming->bodySize());
   stream.incoming->refuse(status, detail);
+  continueBody(stream);
 }
 
 void Http2Session::onEnd(std::int32_t id) {
@@ -406,6 +438,7 @@ void Http2Session::onClose(std::int32_t id) {
   Http2Stream* stream = find(id);
   if (stream == nullptr) return;
   nghttp2_session_set_stream_user_data(session_, id, nullptr);
+  if (id != last_reset_id_) late_resets_ = std::min(late_resets_ + 1, limits_.streams);
   if (stream->incoming && !stream->incoming->finished() && stream->incoming->problem().status == 0) {
     bodies_ -= std::min(bodies_, stream->incoming->bodySize());
   }

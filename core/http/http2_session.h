@@ -25,7 +25,7 @@ struct Http2Limits {
   std::uint32_t streams = 256;      ///< open at the same time
   std::size_t headers = 16 << 10;   ///< of one header block, as RFC 9113 10.5.1 counts
   std::size_t body = 1 << 20;       ///< of one request; of all requests under way kBodies times that
-  std::uint32_t resets = 512;       ///< streams reset by the client, or by us for what it did, in kWindowMs
+  std::uint32_t resets = 512;       ///< streams reset by the client at once, or by us for what it did, in kWindowMs
   std::uint32_t controls = 500;     ///< PING, SETTINGS, PRIORITY and empty DATA frames in kWindowMs
   std::uint32_t continuations = 8;  ///< CONTINUATION frames of one header block
   static constexpr std::int64_t kWindowMs = 10'000;
@@ -58,6 +58,12 @@ class Http2Stream {
   virtual std::unique_ptr<BodyRoom> bodyRoom() { return nullptr; }
   /// `incoming` has pieces where it had none, or is finished. Or a slow body has got more.
   virtual void onPieces() {}
+  /// `incoming` has grown by `bytes` of its body, or by fields. The window of a body that is not taken in pieces opens
+  /// only by Http2Session::continueBody.
+  virtual void onBuffered(std::size_t /*bytes*/) {}
+  /// Returns true if a reset by the client is an ordinary departure: the stream has its response, or has been open for
+  /// a while. It has then cost the client as much as any request.
+  [[nodiscard]] virtual bool isEstablished() const { return false; }
 
   std::unique_ptr<Http2Request> incoming;  ///< until it is answered
   std::int32_t stream_id = 0;              ///< last, so that a field of the heir fills the gap behind it
@@ -107,6 +113,10 @@ class Http2Session {
   void refuse(Http2Stream& stream, int status, std::string_view detail);
   /// So many bytes of a body in pieces have been taken: the client may send as many more.
   void consume(const Http2Stream& stream, std::size_t size);
+  /// Lets the client send as much more of a whole body as it has sent since the last call.
+  void continueBody(const Http2Stream& stream);
+  /// Returns true if flow control allows `size` bytes to be sent on the stream now.
+  [[nodiscard]] bool canSend(const Http2Stream& stream, std::size_t size) const;
   /// There is something to give.
   void resume(const Http2Stream& stream);
   void reset(const Http2Stream& stream);
@@ -146,6 +156,7 @@ class Http2Session {
   [[nodiscard]] bool onHeadersBegin(std::int32_t id);
   [[nodiscard]] bool onWindowUpdate();
   [[nodiscard]] bool onRefused();
+  [[nodiscard]] bool onReset(std::int32_t id);
   void onResetSent(std::uint32_t error);
   void noteEnded(std::int32_t id);
   [[nodiscard]] bool isAfterEnd(std::int32_t id) const;
@@ -166,6 +177,8 @@ class Http2Session {
   Bucket updates_;
   std::uint64_t updates_earned_ = 0;
   std::uint32_t continuations_ = 0;
+  std::uint32_t late_resets_ = 0;  ///< resets that may still arrive for streams that have ended otherwise
+  std::int32_t last_reset_id_ = 0;
   std::size_t bodies_ = 0;  ///< bytes of bodies of requests under way
   std::uint64_t refused_ = 0;
   std::uint64_t malformed_ = 0;

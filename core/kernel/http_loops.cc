@@ -11,23 +11,26 @@
 namespace sse::kernel {
 namespace {
 
-unsigned threadCount(const config::Values& values) {
-  return values.has("http.threads") ? static_cast<unsigned>(values.integer("http.threads"))
-                                    : base::grantedCpus(server::kMostThreads);
-}
-
-stream::StreamSettings streamSettings(const config::Values& values, Tag tag, Metrics& metrics) {
+stream::StreamSettings streamSettings(const config::Values& values, const setup::MemorySettings& memory, Tag tag,
+                                      Metrics& metrics) {
   auto settings =
       stream::StreamSettings::from(Settings(values.settingsJson("stream")), values.duration("history.max_age").count());
+  settings.lookup_budget = memory.lookup_budget;
   // A read error is ignored, because the compression dictionary was readable a moment ago, when the configuration was
   // validated.
   const auto examples = stream::readDictionary(values.string("stream.dictionary"));
   const auto readers = static_cast<std::uint32_t>(values.integer("stream.compression_readers"));
-  settings.packer = std::make_shared<stream::Packer>(examples ? *examples : "", tag, readers, metrics);
+  settings.packer =
+      std::make_shared<stream::Packer>(examples ? *examples : "", tag, readers, metrics, memory.default_buffers / 4);
   return settings;
 }
 
 }  // namespace
+
+unsigned HttpLoops::countFor(const config::Values& values) {
+  return values.has("http.threads") ? static_cast<unsigned>(values.integer("http.threads"))
+                                    : base::grantedCpus(server::kMostThreads);
+}
 
 HttpLoops::HttpLoops(const Parts& parts)
     : control_(parts.control),
@@ -35,11 +38,11 @@ HttpLoops::HttpLoops(const Parts& parts)
       metrics_(parts.metrics),
       stream_metrics_(parts.metrics),
       server_metrics_(parts.metrics) {
-  const auto streams = streamSettings(parts.values, tag_, metrics_);
+  const auto streams = streamSettings(parts.values, parts.memory, tag_, metrics_);
   const auto http = server::ServerSettings::from(Settings(parts.values.settingsJson("server")));
   const NodeLoop::Shared shared{parts.journal,   parts.clients, stream_metrics_, parts.api,
                                 server_metrics_, parts.log,     parts.after_turn};
-  for (unsigned i = 0; i < threadCount(parts.values); ++i) {
+  for (unsigned i = 0, count = countFor(parts.values); i < count; ++i) {
     auto& made = loops_.emplace_back(std::make_unique<NodeLoop>(i, shared, streams, http));
     parts.api.loops.push_back({&made->loop, &made->streamer});
   }
@@ -73,8 +76,10 @@ void HttpLoops::setTls(const std::shared_ptr<const net::TlsContext>& tls) {
   onEach([tls](NodeLoop& each) { each.server.setTls(tls); });
 }
 
-void HttpLoops::setStreams(const config::Values& values) {
-  onEach([streams = streamSettings(values, tag_, metrics_)](NodeLoop& each) { each.streamer.setSettings(streams); });
+void HttpLoops::setStreams(const config::Values& values, const setup::MemorySettings& memory) {
+  onEach([streams = streamSettings(values, memory, tag_, metrics_)](NodeLoop& each) {
+    each.streamer.setSettings(streams);
+  });
 }
 
 void HttpLoops::drain(const std::function<void(std::uint64_t position)>& ending, std::function<void()> done) {

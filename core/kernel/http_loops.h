@@ -13,6 +13,7 @@
 #include "net/admission.h"
 #include "net/tls_context.h"
 #include "server/http_server.h"
+#include "setup/memory_settings.h"
 #include "sse/loop.h"
 #include "sse/metrics.h"
 #include "stream/streamer.h"
@@ -34,9 +35,11 @@ struct NodeLoop {
 
   NodeLoop(unsigned number, const Shared& shared, const stream::StreamSettings& streams,
            const server::ServerSettings& http)
-      : streamer(loop, number, shared.journal, shared.clients, streams, shared.stream_metrics, shared.node.presence),
+      : memory(*shared.node.memory, loop),
+        streamer(loop, memory, number, shared.journal, shared.clients, streams, shared.stream_metrics,
+                 shared.node.presence),
         api(shared.node, number, loop, streamer),
-        server(loop, api, http, shared.server_metrics, shared.log) {
+        server(loop, memory, api, http, shared.server_metrics, shared.log) {
     api.attach(server);
     // Append, deliver, then respond. This serves subscribers first, and needs one write per connection for all
     // responses of an iteration. Peers come last, because waking the control thread costs more than a delivery.
@@ -50,6 +53,7 @@ struct NodeLoop {
   }
 
   net::EventLoop loop;
+  net::LoopMemory memory;
   stream::Streamer streamer;
   api::Api api;
   server::HttpServer server;
@@ -62,6 +66,7 @@ class HttpLoops {
  public:
   struct Parts {
     const config::Values& values;
+    const setup::MemorySettings& memory;
     Loop& control;  ///< the control thread's loop
     channel::Journal& journal;
     stream::ClientRegistry& clients;
@@ -74,6 +79,8 @@ class HttpLoops {
   HttpLoops(const HttpLoops&) = delete;
   HttpLoops& operator=(const HttpLoops&) = delete;
 
+  /// Returns how many loops a node with this configuration has.
+  [[nodiscard]] static unsigned countFor(const config::Values& values);
   [[nodiscard]] std::size_t size() const { return loops_.size(); }
   [[nodiscard]] const stream::StreamMetrics& streams() const { return stream_metrics_; }
 
@@ -96,7 +103,7 @@ class HttpLoops {
   /// Uses this TLS context for new connections. [main or control]
   void setTls(const std::shared_ptr<const net::TlsContext>& tls);
   /// Applies the reloadable stream settings. [control]
-  void setStreams(const config::Values& values);
+  void setStreams(const config::Values& values, const setup::MemorySettings& memory);
   /// Closes all streams over `drain.window`, then closes the connections and calls `done` on the control thread.
   /// `ending` is called on the loops with each journal position from which clients will resume, before it is sent to
   /// them. [control]

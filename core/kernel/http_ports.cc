@@ -11,6 +11,7 @@ namespace sse::kernel {
 namespace {
 
 constexpr std::size_t kDescriptorReserve = 256;
+constexpr std::size_t kTlsSetupBytes = 64 << 10;
 constexpr std::size_t kAdminConnections = 64;
 
 /// Raises the soft limit on file descriptors to the hard limit, and returns it.
@@ -32,15 +33,16 @@ net::Admission::Limits admissionLimits(const config::Values& values) {
   if (values.has("limits.connections_per_address")) {
     limits.per_address = static_cast<std::size_t>(values.integer("limits.connections_per_address"));
   }
+  if (values.has("tls.certificate")) limits.setup_bytes = kTlsSetupBytes;
   return limits;
 }
 
 }  // namespace
 
-HttpPorts::HttpPorts(const config::Values& values, Metrics& metrics)
+HttpPorts::HttpPorts(const config::Values& values, memory::Budget& memory, Metrics& metrics)
     : values_(values),
       http_port_(static_cast<std::uint16_t>(values.integer("http.port"))),
-      http_admission_(admissionLimits(values)),
+      http_admission_(admissionLimits(values), &memory),
       admin_admission_({.connections = kAdminConnections, .per_address = 0, .reserve = 0}),
       admitted_(metrics.gauge("sse_server_admitted", "open connections on the HTTP port, including streams")) {
   metrics

@@ -9,6 +9,7 @@
 #include "base/fd.h"
 #include "config/values.h"
 #include "kernel/http_loops.h"
+#include "memory/budget.h"
 #include "net/admission.h"
 #include "net/tls_context.h"
 #include "sse/metrics.h"
@@ -21,7 +22,7 @@ namespace sse::kernel {
 class HttpPorts {
  public:
   /// `values` is the startup configuration, which must outlive this object.
-  HttpPorts(const config::Values& values, Metrics& metrics);
+  HttpPorts(const config::Values& values, memory::Budget& memory, Metrics& metrics);
 
   /// Checks that admin.port differs from http.port. Otherwise the bind error would suggest that another process has the
   /// port. [main]

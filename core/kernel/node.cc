@@ -59,6 +59,11 @@ NodeInfo infoOf(const config::Values& values, const std::string& version) {
   return info;
 }
 
+setup::Machine machineOf(const config::Values& values) {
+  const std::size_t physical = memory::machineMemory();
+  return {physical, memory::cgroupLimit(physical), HttpLoops::countFor(values)};
+}
+
 web::Delays delaysOf(const replica::OrderedLog* log, const config::Values& values, Metrics& metrics) {
   if (log != nullptr)
     return {log->lag().lagMs(), log->lag().roundTripMs(), log->appends().latencyMs(), log->queuedReads()};
@@ -75,22 +80,29 @@ Node::Node(Parts parts)
       bus_log_(parts_.logs.logger("bus")),
       cluster_log_(parts_.logs.logger("cluster")),
       warnings_(std::make_shared<WarningBoard>()),
+      machine_(machineOf(parts_.values)),
+      applied_(parts_.values),
+      startup_memory_(setup::MemorySettings::from(parts_.values, machine_)),
+      memory_({parts_.metrics, startup_memory_.limit, machine_.loops, [this] { return resident_.read(); }}),
       info_(infoOf(parts_.values, parts_.version)),
       bus_(control_.loop(), parts_.metrics, *bus_log_,
            [this](std::string_view owner, std::string_view what) { onBusFailure(owner, what); }),
-      ports_(parts_.values, parts_.metrics),
+      ports_(parts_.values, memory_, parts_.metrics),
       replica_(replicaParts()),
       cluster_(bus_, control_.loop(), *cluster_log_, parts_.metrics, clusterSettings(),
                {[this](const Tag& peer) { replica_.journal().reach({{peer, 0}}); }, [this] { becomeReady(); }}),
       presence_(presenceParts()),
       api_(apiParts()),
       workers_(control_.loop(), api_.shared().pages.limit() + api_.shared().admin_pages.limit(), parts_.metrics),
-      loops_({parts_.values, control_.loop(), replica_.journal(), api_.clients(), api_.shared(), api_.log(),
-              parts_.metrics, [this] { replica_.appends().notify(); }}),
+      loops_({parts_.values, startup_memory_, control_.loop(), replica_.journal(), api_.clients(), api_.shared(),
+              api_.log(), parts_.metrics, [this] { replica_.appends().notify(); }}),
+      memory_monitor_(memoryParts()),
       readiness_(readinessParts()),
       status_(statusParts()),
       drain_(drainParts(), Drain::Settings::from(parts_.values)),
       reload_(reloadParts()) {
+  memory_monitor_.configure(startup_memory_);
+  api_.setPublishLimits(parts_.values, startup_memory_);
   parts_.logs.watch(
       [board = warnings_](std::string_view id, std::string_view text) { board->note(id, text, Clock::now()); });
   parts_.metrics
@@ -143,6 +155,7 @@ presence::Presence::Parts Node::presenceParts() {
 NodeApi::Parts Node::apiParts() {
   return {.values = parts_.values,
           .node = info_,
+          .memory = memory_,
           .shared = api_shared_,
           .publishing = replica_.publishing(),
           .others = replica_.others(),
@@ -155,6 +168,13 @@ NodeApi::Parts Node::apiParts() {
           .offload = [this](std::function<void()> work) { workers_.runForPage(std::move(work)); },
           .status = [this] { return status_.json(); },
           .not_ready = [this] { return readiness_.reason(); }};
+}
+
+MemoryMonitor::Parts Node::memoryParts() {
+  const auto shed = [this](std::size_t percent) {
+    loops_.onEach([percent](NodeLoop& each) { each.streamer.shed(percent); });
+  };
+  return {memory_, replica_, control_.loop(), *log_, parts_.metrics, shed};
 }
 
 ReadinessCheck::Parts Node::readinessParts() {
@@ -176,19 +196,22 @@ ReadinessCheck::Parts Node::readinessParts() {
 }
 
 StatusReport::Parts Node::statusParts() {
-  return {.node = info_,
-          .warnings = *warnings_,
-          .cluster = [this] { return cluster_.view(); },
-          .not_ready = [this] { return api_.shared().notReady(); },
-          .published = api_.counters().published,
-          .delivered = loops_.streams().delivered,
-          .metrics = parts_.metrics,
-          .log = [this]() -> std::optional<Identity> {
-            const auto& journal = replica_.journal();
-            if (!journal.names().followsLog()) return std::nullopt;
-            return journal.names().nameOf(journal.head());
-          },
-          .delays = [this] { return delaysOf(replica_.log(), parts_.values, parts_.metrics); }};
+  return {
+      .node = info_,
+      .warnings = *warnings_,
+      .cluster = [this] { return cluster_.view(); },
+      .not_ready = [this] { return api_.shared().notReady(); },
+      .published = api_.counters().published,
+      .delivered = loops_.streams().delivered,
+      .metrics = parts_.metrics,
+      .log = [this]() -> std::optional<Identity> {
+        const auto& journal = replica_.journal();
+        if (!journal.names().followsLog()) return std::nullopt;
+        return journal.names().nameOf(journal.head());
+      },
+      .delays = [this] { return delaysOf(replica_.log(), parts_.values, parts_.metrics); },
+      .memory =
+          [this] { return web::MemoryUsage{memory_.used(), memory_.limit(), static_cast<int>(memory_.pressure())}; }};
 }
 
 Drain::Parts Node::drainParts() {
@@ -309,12 +332,14 @@ Result<void> Node::start() {
   }
   control_.run([this] { checkHealth(); });  // before the first request can arrive
   ports_.listen(loops_);
-  log_->write(
-      Level::Info, "listening", "listening",
-      {{"http_port", std::to_string(info_.http_port)}, {"node", info_.name}, {"tag", std::string(text(info_.tag))}});
+  log_->write(Level::Info, "listening", "listening",
+              {{"http_port", std::to_string(info_.http_port)},
+               {"node", info_.name},
+               {"tag", std::string(text(info_.tag))},
+               {"memory_limit", std::to_string(startup_memory_.limit)},
+               {"memory_limit_from", startup_memory_.source}});
   warnIfOpen();
-  setup::logAdvice(parts_.values, *log_);
-  warnAboutPluginFolders(parts_.values, *log_);
+  logAdvice(/*open_auth=*/false);
   warnings_->started();
   control_.run([this] {
     bus_.publish(NodeStateChanged{NodeStateChanged::State::Starting});
@@ -380,6 +405,7 @@ void Node::stop() {
     replica_.publishing().peers.stop();
     drain_.cancel();
     ticker_.cancel();
+    memory_monitor_.stop();
   });
   loops_.stop();
   api_.shared().refusals.tell(api_.log(), Clock::now(), true);
@@ -395,9 +421,18 @@ Result<void> Node::check() {
   auto problems = configurePlugins();
   parts_.plugins.stop();
   for (auto& problem : ports_.problems()) problems.push_back(std::move(problem));
-  setup::logAdvice(parts_.values, *log_, problems.empty());
-  warnAboutPluginFolders(parts_.values, *log_);
+  logAdvice(problems.empty());
   return outcomeOf(problems);
+}
+
+void Node::logAdvice(bool open_auth) {
+  setup::logAdvice(parts_.values, *log_, open_auth);
+  logMemoryAdvice();
+  warnAboutPluginFolders(parts_.values, *log_);
+}
+
+void Node::logMemoryAdvice() {
+  for (const auto& each : setup::adviceOnMemory(applied_, machine_)) log_->write(each.level, each.id, each.text);
 }
 
 /// A configured name is never changed. Otherwise, the first node on a host uses the host name, and the others append
@@ -474,6 +509,7 @@ Result<void> Node::startPlugins() {
       inputs_ = std::make_unique<publish::InputEvents>(publish::InputEvents::Parts{
           replica_.appender(), parts_.plugins.guarantees(), parts_.values.size("limits.body")});
     }
+    memory_monitor_.start();
     outcome = parts_.plugins.start();
     if (!asking_for_presence_.empty() && bus_.wanted(NoticeSent::kTopic)) {
       presence_sync_.exchange = std::make_unique<presence::Exchange>(
@@ -511,8 +547,28 @@ void Node::tick() {
   if (api_.shared().state.load() != publish::NodeState::Starting) presence_sync_.first_lists.reset();
   if (replica_.log() == nullptr && keepChannels(parts_.plugins.protocols())) notePeers();
   ports_.countConnections();
+  followCgroupLimit();
   api_.shared().refusals.tell(api_.log(), control_.loop().now());
   checkHealth();
+}
+
+/// Kubernetes and systemd can change the limit of a running process. A limit that cannot be read is kept, because the
+/// cause may be a lack of file descriptors.
+void Node::followCgroupLimit() {
+  constexpr Duration kInterval{5'000};
+  if (control_.loop().now() < read_cgroup_at_) return;
+  read_cgroup_at_ = control_.loop().now() + kInterval;
+  const auto limit = memory::cgroupLimit(machine_.memory);
+  if (!limit || std::exchange(machine_.cgroup_limit, limit) == limit) return;
+  applyLimits();
+}
+
+void Node::applyLimits() {
+  const auto memory = setup::MemorySettings::from(applied_, machine_);
+  memory_monitor_.configure(memory);
+  api_.setPublishLimits(applied_, memory);
+  loops_.setStreams(applied_, memory);
+  logMemoryAdvice();
 }
 
 void Node::checkHealth() {
@@ -575,8 +631,8 @@ void Node::apply(const config::Values& values, const std::shared_ptr<const net::
   drain_.setSettings(Drain::Settings::from(values));
   parts_.logs.setLevel(observe::levelOf(values.string("log.level")));
   replica_.journal().setLimits(limitsOf(values, parts_.values));
-  api_.setPublishLimits(values);
-  loops_.setStreams(values);
+  applied_ = values;
+  applyLimits();
   if (tls) loops_.setTls(tls);
   status_.noteReload();
 }

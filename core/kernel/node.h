@@ -16,6 +16,7 @@
 #include "kernel/drain.h"
 #include "kernel/http_loops.h"
 #include "kernel/http_ports.h"
+#include "kernel/memory_monitor.h"
 #include "kernel/name_claim.h"
 #include "kernel/node_api.h"
 #include "kernel/plugin_set.h"
@@ -24,6 +25,8 @@
 #include "kernel/status_report.h"
 #include "kernel/warning_board.h"
 #include "kernel/workers.h"
+#include "memory/budget.h"
+#include "memory/system.h"
 #include "observe/log_sink.h"
 #include "observe/metric_registry.h"
 #include "presence/exchange.h"
@@ -100,6 +103,7 @@ class Node {
   cluster::Settings clusterSettings() const;
   presence::Presence::Parts presenceParts();
   NodeApi::Parts apiParts();
+  MemoryMonitor::Parts memoryParts();
   ReadinessCheck::Parts readinessParts();
   StatusReport::Parts statusParts();
   Drain::Parts drainParts();
@@ -114,6 +118,10 @@ class Node {
   Result<void> makeHook();
   Result<void> startPlugins();
   void useLog();
+  void logAdvice(bool open_auth);
+  void logMemoryAdvice();
+  void followCgroupLimit();
+  void applyLimits();
   void warnIfOpen();
   void tick();
   void checkHealth();
@@ -143,6 +151,11 @@ class Node {
   const std::unique_ptr<Logger> bus_log_;
   const std::unique_ptr<Logger> cluster_log_;
   const std::shared_ptr<WarningBoard> warnings_;  ///< warnings for /status; shared with the log, which adds to them
+  setup::Machine machine_;
+  config::Values applied_;  ///< the configuration after the last reload; used on the control thread
+  const setup::MemorySettings startup_memory_;
+  const memory::ResidentMemory resident_;
+  memory::Budget memory_;
   NodeInfo info_;
   NameClaim name_claim_;
   ControlThread control_;
@@ -156,6 +169,7 @@ class Node {
   NodeApi api_;
   Workers workers_;
   HttpLoops loops_;
+  MemoryMonitor memory_monitor_;
   ReadinessCheck readiness_;
   StatusReport status_;
   Drain drain_;
@@ -166,6 +180,7 @@ class Node {
   Webhooks webhooks_;                             ///< only with presence.hook.url
   std::vector<Registration> subscriptions_;       ///< active while the plugins are running
   Registration ticker_;
+  Clock::time_point read_cgroup_at_;
   bool left_behind_ = false;
 };
 

@@ -24,12 +24,12 @@ access::UserRate::Config userRateOf(const config::Values& values) {
 NodeApi::NodeApi(Parts parts)
     : parts_(std::move(parts)), log_(parts_.logs.logger("server")), counters_(parts_.metrics) {
   fill();
-  setPublishLimits(parts_.values);
 }
 
 void NodeApi::fill() {
   const auto& values = parts_.values;
   shared_.info = &parts_.node;
+  shared_.memory = &parts_.memory;
   shared_.journal = &parts_.publishing.journal;
   shared_.publishing = &parts_.publishing;
   shared_.clients = &clients_;
@@ -82,15 +82,18 @@ void NodeApi::serveExports(Bus& bus, api::Scans::ReadLog read_log) {
   shared_.scans = scans_.get();
 }
 
-void NodeApi::setPublishLimits(const config::Values& values) {
+void NodeApi::setPublishLimits(const config::Values& values, const setup::MemorySettings& memory) {
   const char* key = "limits.publish_rate";
   shared_.publish_rates.of_publisher.set(values.has(key) ? static_cast<std::uint64_t>(values.integer(key)) : 0);
   shared_.publish_rates.of_user.set(userRateOf(values));
-  const char* lines = "limits.unfinished_lines";
-  const auto usual = std::max(values.size("history.budget") / 4, 4 * values.size("limits.body"));
-  const auto bytes = values.has(lines) ? values.size(lines) : usual;
+  const auto bytes = memory.unfinished_lines;
   shared_.writer_quota.set({static_cast<std::size_t>(values.integer("limits.writers_per_identity")), bytes});
-  shared_.body_quota.set({SIZE_MAX, bytes});
+  // One client may use half of each of these, which must be enough for the largest body of a protocol plugin.
+  constexpr std::size_t kMinForProtocols = 16 << 20;
+  const bool has_lines = values.has("limits.unfinished_lines");
+  shared_.body_quota.set({SIZE_MAX, has_lines ? bytes : std::max(bytes, kMinForProtocols)});
+  shared_.edit_quota->set(
+      {SIZE_MAX, std::max({memory.default_buffers, kMinForProtocols, 4 * values.size("limits.body")})});
   shared_.state_reserve.set(values.size(values.has("grow.state_budget") ? "grow.state_budget" : "history.budget"));
 }
 

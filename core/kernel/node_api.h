@@ -15,6 +15,7 @@
 #include "net/connected.h"
 #include "observe/log_sink.h"
 #include "observe/metric_registry.h"
+#include "setup/memory_settings.h"
 #include "sse/host.h"
 #include "sse/log.h"
 #include "sse/loop.h"
@@ -29,6 +30,7 @@ class NodeApi {
   struct Parts {
     const config::Values& values;  ///< the startup configuration
     const NodeInfo& node;
+    memory::Budget& memory;
     api::Node& shared;  ///< filled by this class
     publish::Shared& publishing;
     resume::OtherNodes& others;
@@ -55,8 +57,8 @@ class NodeApi {
   void answerLookups(Bus& bus, std::function<std::shared_ptr<const cluster::ClusterView>()> cluster);
   /// Lets operators export and search the stored data. Call it before the transport starts. [control]
   void serveExports(Bus& bus, api::Scans::ReadLog read_log);
-  /// Applies the publish limits in `values`. [any]
-  void setPublishLimits(const config::Values& values);
+  /// Applies the publish limits in `values`. Call it before the first request. [any]
+  void setPublishLimits(const config::Values& values, const setup::MemorySettings& memory);
 
  private:
   void fill();

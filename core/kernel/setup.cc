@@ -38,6 +38,14 @@ constexpr std::array kOptions = {
            .type = OptionType::Boolean,
            .default_text = "false",
            .help = "shut down as on SIGTERM when the parent process exits; intended for tests and tools"},
+    Option{.key = "limits.memory",
+           .type = OptionType::Size,
+           .default_text = nullptr,
+           .help =
+               "memory that the node may use, including the kernel's memory for its connections; near this limit it "
+               "rejects new work; defaults to the limit of its cgroup, or else the machine's memory",
+           .min = 16 << 20,
+           .reload = true},
     Option{.key = "discovery",
            .type = OptionType::List,
            .default_text = "gossip",

@@ -49,6 +49,7 @@ std::string StatusReport::json() const {
   facts.delivered = parts_.delivered.value();
   if (parts_.log) facts.log = parts_.log();
   if (parts_.delays) facts.delays = parts_.delays();
+  if (parts_.memory) facts.memory = parts_.memory();
   return web::statusJson(facts);
 }
 

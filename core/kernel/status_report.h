@@ -33,6 +33,7 @@ class StatusReport {
     Metrics& metrics;
     std::function<std::optional<Identity>()> log = {};  ///< returns the newest ID read from the event log, if any
     std::function<web::Delays()> delays = {};
+    std::function<web::MemoryUsage()> memory = {};
   };
 
   explicit StatusReport(Parts parts)

@@ -1,6 +1,9 @@
 #include "net/admission.h"
 
+#include <algorithm>
+
 #include "base/tag.h"
+#include "memory/budget.h"
 
 namespace sse::net {
 
@@ -19,10 +22,26 @@ std::pair<Admission::Verdict, Ticket> Admission::admit(const Address& address) {
     if (!count(*counted)) return {Verdict::AddressFull, Ticket()};
     if (counted->over) return {Verdict::OverAddressLimit, Ticket(this, std::move(counted))};
   }
+  if (memory_ != nullptr) memory_->addConnections(1);
   const std::size_t open = open_.fetch_add(1, std::memory_order_relaxed) + 1;
   Ticket ticket(this, std::move(counted));
   if (limits_.connections == 0 || open <= limits_.connections) return {Verdict::Admitted, std::move(ticket)};
   return {idle_.makeRoom(open - limits_.connections) ? Verdict::Admitted : Verdict::OverLimit, std::move(ticket)};
+}
+
+/// The reserve grows with the memory limit, because a larger node has more surplus clients to reject.
+bool Admission::hasMemory() const {
+  if (memory_ == nullptr) return true;
+  constexpr std::size_t kReservePercent = 3;
+  constexpr std::size_t kMinReserve = 16;
+  const std::size_t unfinished = unfinished_count_.load(std::memory_order_relaxed);
+  const std::size_t reserve = memory::percentOf(memory_->limit(), kReservePercent) / limits_.setup_bytes;
+  return unfinished < std::max(reserve, kMinReserve) ||
+         memory_->hasRoom(unfinished * limits_.setup_bytes, memory::Pressure::RejectStreams);
+}
+
+bool Admission::isWithin(std::size_t limit, bool adds_one) const {
+  return open() + (adds_one ? 1 : 0) <= limit + in_reserve_.load(std::memory_order_relaxed);
 }
 
 /// Gives one more of its address a place, within the limit or over it; false: there is none.
@@ -43,6 +62,7 @@ bool Admission::count(Ticket::Counted& counted) {
 void Admission::release(const Ticket::Counted* counted) {
   const bool over = counted != nullptr && counted->over;
   if (!over) open_.fetch_sub(1, std::memory_order_relaxed);
+  if (!over && memory_ != nullptr) memory_->addConnections(-1);
   if (counted == nullptr) return;
   const std::lock_guard lock(mutex_);
   const auto found = by_address_.find(counted->address);

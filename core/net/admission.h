@@ -12,6 +12,10 @@
 
 #include "net/address.h"
 
+namespace sse::memory {
+class Budget;
+}
+
 namespace sse::net {
 
 /// The idle connections of one loop as other loops see them. Written by that loop with each change, read by all.
@@ -105,6 +109,9 @@ class Ticket {
   }
   ~Ticket();
 
+  /// Null for an empty ticket.
+  [[nodiscard]] Admission* admission() const { return admission_; }
+
  private:
   Admission* admission_ = nullptr;
   std::unique_ptr<const Counted> counted_;  ///< only where addresses are counted
@@ -114,21 +121,26 @@ class Ticket {
 /// no place under the other: they have few of their own, so that no address can keep another out. At the limit of them
 /// all the longest idle connection makes room for a new one. Shared by all loops; owned by the running node, outlives
 /// every ticket.
+///
+/// It also keeps new connections within the memory limit. An unfinished connection (see Seat) counts with the most
+/// that it can need, so a crowd waits in the accept queue instead of beginning thousands of handshakes at once.
 class Admission {
  public:
   enum class Verdict : std::uint8_t {
     Admitted,
-    OverLimit,         ///< of connections: its request is to be read and refused
-    OverAddressLimit,  ///< the same by the limit of its address alone
+    OverLimit,         ///< of connections: it is accepted into the reserve; see Seat
+    OverAddressLimit,  ///< by the limit of its address alone: its request is read and rejected
     AddressFull,       ///< not even room to refuse for its address: it is to be closed at once
   };
   struct Limits {
-    std::size_t connections = 0;      ///< 0: none
-    std::size_t per_address = 0;      ///< 0: none
-    std::size_t reserve = 64;         ///< beyond `connections`, and as many beyond `per_address`: read and refused
-    std::size_t address_reserve = 8;  ///< of one address, among those beyond `per_address`
+    std::size_t connections = 0;        ///< 0: none
+    std::size_t per_address = 0;        ///< 0: none
+    std::size_t reserve = 64;           ///< beyond `connections`, and as many beyond `per_address`
+    std::size_t address_reserve = 8;    ///< of one address, among those beyond `per_address`
+    std::size_t setup_bytes = 8 << 10;  ///< the memory that a connection can need until it has sent a request
   };
-  explicit Admission(const Limits& limits) : limits_(limits) {}
+  /// Without `memory`, only the limits apply.
+  explicit Admission(const Limits& limits, memory::Budget* memory = nullptr) : limits_(limits), memory_(memory) {}
 
   /// To be called only where there was `room`. Several loops may see the last place at once; then each of them gets
   /// one. What comes from one /64 of IPv6 is of one address. [any]
@@ -136,12 +148,19 @@ class Admission {
   /// But for those over the limit of their address. [any]
   [[nodiscard]] std::size_t open() const { return open_.load(std::memory_order_relaxed); }
   /// Whether another connection may be accepted at all. [any]
-  [[nodiscard]] bool room() const { return limits_.connections == 0 || open() < limits_.connections + limits_.reserve; }
+  [[nodiscard]] bool room() const { return hasSlot() && hasMemory(); }
+  /// Returns true unless `limits.connections` and the reserve are used up. [any]
+  [[nodiscard]] bool hasSlot() const {
+    return limits_.connections == 0 || open() < limits_.connections + limits_.reserve;
+  }
   [[nodiscard]] const Limits& limits() const { return limits_; }
   /// Idle connections under these limits. [any]
   [[nodiscard]] IdleRegistry& idle() { return idle_; }
+  /// The unfinished connections, of which the oldest makes room when the reserve is full. [any]
+  [[nodiscard]] IdleRegistry& unfinished() { return unfinished_; }
 
  private:
+  friend class Seat;
   friend class Ticket;
   struct Hash {
     std::size_t operator()(const Address& address) const;
@@ -152,10 +171,17 @@ class Admission {
   };
   [[nodiscard]] bool count(Ticket::Counted& counted);
   void release(const Ticket::Counted* counted);
+  [[nodiscard]] bool hasMemory() const;
+  /// Returns true if at most `limit` connections are outside the reserve, counting one more with `adds_one`.
+  [[nodiscard]] bool isWithin(std::size_t limit, bool adds_one) const;
 
   const Limits limits_;
+  memory::Budget* const memory_;
   IdleRegistry idle_;
+  IdleRegistry unfinished_;
   std::atomic<std::size_t> open_{0};
+  std::atomic<std::size_t> unfinished_count_{0};
+  std::atomic<std::size_t> in_reserve_{0};
   std::mutex mutex_;
   std::unordered_map<Address, Connections, Hash> by_address_;  ///< as countedAddress gives them
   std::size_t over_ = 0;                                       ///< beyond the limits of their addresses

@@ -22,6 +22,8 @@ class Pollable {
  public:
   /// `ready` are epoll's bits. [loop]
   virtual void onReady(std::uint32_t ready) = 0;
+  /// The connection must be closed, because it is stalled and the node is short of memory. See SocketMemory. [loop]
+  virtual void onStalled() {}
 
  protected:
   ~Pollable() = default;
@@ -55,6 +57,10 @@ class EventLoop final : public Loop {
   void modify(int fd, std::uint32_t events, Pollable* pollable);
   /// Hands a watched descriptor over to another object without asking the kernel. [loop]
   void retarget(int fd, Pollable* pollable) { targets_[static_cast<std::size_t>(fd)] = pollable; }
+  /// Returns the object that watches `fd` on this loop, or null. [loop]
+  [[nodiscard]] Pollable* targetOf(int fd) const {
+    return static_cast<std::size_t>(fd) < targets_.size() ? targets_[static_cast<std::size_t>(fd)] : nullptr;
+  }
   /// Ends the watch; the descriptor must stay open to the end of the turn, lest its number be told to its successor.
   void remove(int fd);
 

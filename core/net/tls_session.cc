@@ -7,6 +7,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
+#include <utility>
 
 #include "base/check.h"
 #include "net/certificate_names.h"
@@ -269,6 +270,13 @@ void TlsSession::sayGoodbye() {
   said_goodbye_ = true;
   ERR_clear_error();
   SSL_shutdown(ssl_);
+}
+
+void TlsSession::discard() {
+  SSL_free(std::exchange(ssl_, nullptr));
+  std::string().swap(held_);
+  established_ = false;
+  broken_ = true;
 }
 
 void TlsSession::fail(const char* doing) {

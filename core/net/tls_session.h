@@ -44,6 +44,9 @@ class TlsSession {
   bool handshake();
   /// Sends close_notify, as far as the socket takes it. Nothing is sent after it.
   void sayGoodbye();
+  /// Frees the session's memory at once; it counts as broken afterwards. Closing allocates OpenSSL's buffers, which
+  /// would otherwise add up for all connections that close in one turn.
+  void discard();
 
   /// The handshake is done.
   [[nodiscard]] bool established() const { return established_; }

@@ -1,1 +1,1 @@
-sse_room(publish ROOMS channel base LIBRARIES nlohmann_json::nlohmann_json)
+sse_room(publish ROOMS channel memory base LIBRARIES nlohmann_json::nlohmann_json)

@@ -262,6 +262,15 @@ void Appender::catchUp(std::function<void(bool current)> done, Duration for_peer
   shared_.await_arrivals([done = onThisThread(std::move(done))] { done(true); }, for_peers);
 }
 
+Error rejectNewRun(channel::Headroom headroom, Counters& counters) {
+  if (headroom == channel::Headroom::NoMemory) {
+    counters.limited_memory.add();
+    return {Code::Unavailable, "memory: the node is too full for a new run; retry later, or at another node"};
+  }
+  counters.limited_state.add();
+  return {Code::Unavailable, "channel: cannot start a new run, because grow.state_budget is reached; retry later"};
+}
+
 Error refusalOf(const channel::Submission& submission) {
   if (submission.outcome == Outcome::Conflict) {
     return {Code::Conflict, "Idempotency-Key: already used for a different event in the last two minutes"};

@@ -134,9 +134,9 @@ inline constexpr const char* kEvictedRepeatedly =
     "channel: its state was evicted repeatedly while it was being loaded; retry later, or raise limits.channels and "
     "grow.max_ended";
 
-/// Error message for a request that cannot begin a run, because too little of `grow.state_budget` is left.
-inline constexpr const char* kNoHeadroom =
-    "channel: cannot start a new run, because grow.state_budget is reached; retry later";
+/// Counts and returns the error for a request that cannot begin a run, because too little of `grow.state_budget` or of
+/// the node's memory is left. [any]
+[[nodiscard]] Error rejectNewRun(channel::Headroom headroom, Counters& counters);
 
 /// Error message for a chunk whose idempotency key was used before the channel's open run began.
 inline constexpr const char* kKeyOfEarlierRun =

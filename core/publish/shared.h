@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/tag.h"
 #include "channel/journal.h"
+#include "memory/budget.h"
 #include "publish/event_log.h"
 #include "publish/filters.h"
 #include "publish/inflight_limiter.h"
@@ -31,6 +32,7 @@ struct Counters {
   Counter& expired_pause = expired("pause");
   Counter& limited_channels = limited("limits.channels");
   Counter& limited_state = limited("grow.state_budget");
+  Counter& limited_memory = memory::LimitedCounters(metrics).state_rejected;
   Counter& writers_waited =
       metrics.counter("sse_log_writer_waits_total",
                       "times that the writer of a run was paused because too many publishes were waiting to be stored");

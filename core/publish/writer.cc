@@ -161,10 +161,7 @@ void Writer::beginRun(const channel::ChannelState& found) {
   using channel::Headroom;
   const bool has_headroom = found.headroom == Headroom::Plenty || found.run.growing() ||
                             (found.headroom == Headroom::Reserve && (config_.ends() || client_->mayUseReserve()));
-  if (!has_headroom) {
-    appender_.shared().counters.limited_state.add();
-    return abort(tryAgain(kNoHeadroom));
-  }
+  if (!has_headroom) return abort(rejectNewRun(found.headroom, appender_.shared().counters));
   state_ = State::Postponed;
   if (tries_ > 0 || client_->mayBegin()) open(found, Step::Begin);
 }

@@ -58,7 +58,7 @@ void LogAppends::append(std::vector<publish::EventLog::Append> appends) {
 }
 
 void LogAppends::offer(const std::shared_ptr<Batch>& batch) {
-  if (open_.size() >= kMaxEvents || bytes_ >= kMaxBytes) {
+  if (open_.size() >= kMaxEvents || bytes_ >= max_bytes_) {
     refused_.add(batch->submissions.size());
     const auto problem = unavailable("log: too many publishes are waiting for storage; retry later");
     for (auto& submission : batch->submissions) {

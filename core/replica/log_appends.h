@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -23,7 +24,7 @@ class LogAppends {
  public:
   using Done = publish::EventLog::Done;
   static constexpr std::size_t kMaxEvents = 16384;  ///< further publishes are rejected while this many are in flight
-  /// Further publishes are rejected while this many bytes are in flight.
+  /// Further publishes are rejected while this many bytes are in flight, or fewer after `limitBytes`.
   static constexpr std::size_t kMaxBytes = 64UL << 20;
   static constexpr Duration kTimeout{30'000};  ///< timeout for a transport that does not respond at all
 
@@ -35,6 +36,8 @@ class LogAppends {
   /// Calls `done` as soon as no publish is in flight. After `limit`, fails those that still are with Code::Unavailable.
   /// Only one call may be pending at a time. [control]
   void flush(Duration limit, std::function<void()> done);
+  /// Lowers kMaxBytes for a node with little memory. [control]
+  void limitBytes(std::size_t bytes) { max_bytes_ = std::min(bytes, kMaxBytes); }
   /// Returns how long the most recent publish waited for storage, or nullopt before the first one. [any]
   [[nodiscard]] std::optional<std::int64_t> latencyMs() const {
     const auto latency = latency_ms_.load(std::memory_order_relaxed);
@@ -74,6 +77,7 @@ class LogAppends {
   std::uint64_t last_ticket_ = 0;
   std::map<std::uint64_t, Pending> open_;  ///< submissions in flight, by ticket (a sequential request ID)
   std::size_t bytes_ = 0;
+  std::size_t max_bytes_ = kMaxBytes;
   Registration subscription_;
   Registration timer_;
   std::function<void()> settled_;

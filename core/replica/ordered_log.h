@@ -76,6 +76,7 @@ class OrderedLog final : public publish::EventLog, public channel::OlderEvents {
   }
   [[nodiscard]] const LogLag& lag() const { return lag_; }
   [[nodiscard]] const LogAppends& appends() const { return appends_; }
+  [[nodiscard]] LogAppends& appends() { return appends_; }
   /// Returns the number of reads and recoveries that are waiting for their turn. [any]
   [[nodiscard]] std::int64_t queuedReads() const { return pages_.queued() + run_recovery_.queued(); }
   [[nodiscard]] LogPages& pages() { return pages_; }

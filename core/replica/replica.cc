@@ -141,8 +141,8 @@ void Replica::sweep() {
 
 void Replica::warnOfCutRuns(std::uint64_t pieces) {
   const std::string text =
-      "history.budget evicted the beginning of an open run, so clients that reload it receive a gap; raise "
-      "history.budget, or give runs a shorter ttl";
+      "history.budget or the memory limit evicted the beginning of an open run, so clients that reload it receive a "
+      "gap; raise history.budget, give the node more memory, or give runs a shorter ttl";
   cut_.add(pieces);
   parts_.bus.publish(Warned{"runs-cut", text, ""});
   if (parts_.control.now() < log_cut_at_) return;

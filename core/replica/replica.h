@@ -76,6 +76,8 @@ class Replica {
   /// Evicts history that exceeds a limit, ends the runs whose writers have timed out, and updates the metrics. Call it
   /// several times per second. [control]
   void tick();
+  /// The part of `tick` that evicts history. [control]
+  void sweep();
   /// Returns true while marks from peers are buffered waiting for earlier events. [control]
   [[nodiscard]] bool marksWait() const { return arrivals_.waiting() > 0; }
   /// Notifies peers of a `position` at which streams of this node are about to end, so that the clients can resume
@@ -88,7 +90,6 @@ class Replica {
  private:
   [[nodiscard]] channel::Journal::Callbacks journalCallbacks();
   [[nodiscard]] bool isStarting() const { return parts_.state.load() == publish::NodeState::Starting; }
-  void sweep();
   void awaitArrivals(std::function<void()> done, Duration timeout);
   void onEvents(const PeerEvents& message);
   void warnOfCutRuns(std::uint64_t pieces);

@@ -1,1 +1,1 @@
-sse_room(server ROOMS net http observe base)
+sse_room(server ROOMS net http observe memory base)

@@ -10,6 +10,7 @@
 #include "http/head_parser.h"
 #include "http/http2_session.h"
 #include "http/last_post.h"
+#include "net/socket_probe.h"
 #include "server/cache_policy.h"
 #include "server/http_server.h"
 #include "server/rest_of_head.h"
@@ -19,6 +20,7 @@ namespace {
 
 constexpr std::size_t kMaxUnsent = 256 << 10;  ///< no further request is handled before this much has left
 constexpr std::size_t kKeepBuffer = 8 << 10;
+constexpr std::size_t kUnchargedBytes = 2 << 10;
 constexpr std::size_t kMostOpening = 768;  ///< bytes of the head of most streams and of their first block
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
@@ -57,11 +59,12 @@ std::vector<http::Header> asHeaders(std::string_view lines) {
   return out;
 }
 
-Connection::Connection(HttpServer& server, net::Connected socket, const Origin& origin)
+Connection::Connection(HttpServer& server, net::Connected socket, const Origin& origin, net::Seat seat)
     : server_(server),
       socket_(std::move(socket)),
       index_(socket_.fd.get()),
       origin_(origin),
+      seat_(std::move(seat)),
       handshaking_(socket_.tls != nullptr) {}
 
 void Connection::onReady(std::uint32_t ready) {
@@ -81,21 +84,99 @@ void Connection::onReady(std::uint32_t ready) {
   if ((ready & (EPOLLIN | EPOLLRDHUP)) != 0) readAll();
 }
 
+void Connection::onStalled() { server_.remove(*this); }
+
 bool Connection::closeIdle() {
   server_.handler_.settle();
+  if (seat_.isUnfinished()) return closeUnfinished();
   if (!lingering_ && (held_ || !in_.empty() || out_.size() > sent_)) return false;
   server_.remove(*this);
   return true;
 }
 
+bool Connection::closeUnfinished() {
+  const bool is_our_turn = held_ || dirty_ || (!unread_ && net::hasUnreadBytes(index_));
+  if (!lingering_ && (is_our_turn || !seat_.isOverdue(index_, server_.loop_.now()))) return false;
+  server_.remove(*this);
+  return true;
+}
+
+net::Seat::Shortage Connection::admitStream() {
+  const bool was_in_reserve = seat_.isInReserve();
+  const auto shortage = seat_.admitStream();
+  keepIfAdmitted(was_in_reserve);
+  if (shortage != net::Seat::Shortage::None) framing_.keep_alive = false;
+  return shortage;
+}
+
+bool Connection::admitPublisher() {
+  if (seat_.isPublisher()) return true;
+  const bool was_in_reserve = seat_.isInReserve();
+  const bool is_admitted = seat_.admitPublisher();
+  keepIfAdmitted(was_in_reserve);
+  return is_admitted;
+}
+
+void Connection::keepIfAdmitted(bool was_in_reserve) {
+  if (!was_in_reserve || seat_.isInReserve()) return;
+  unlist();
+  framing_.keep_alive = wants_keep_alive_ && !server_.draining_ && !peer_done_;
+}
+
+void Connection::chargeBuffers() {
+  const std::size_t received = in_.size() + body_.size();
+  const std::size_t unsent = blocked_ || out_.size() > kKeepBuffer ? out_.size() : 0;
+  if (closed_ || received + unsent <= kUnchargedBytes) return buffer_.reset();
+  if (!buffer_) {
+    buffer_ = std::make_unique<memory::Buffer>(
+        server_.memory_.buffers,
+        memory::Buffer::Callbacks{[this] { dropBuffers(); }, [this] { server_.readAgain(*this); }});
+  }
+  buffer_->set(unsent > received ? memory::Use::Response : memory::Use::Request, received + unsent);
+}
+
+void Connection::reserveBody() {
+  const bool is_in_body = need_ != 0 || chunks_fed_ != 0;
+  if (!is_in_body || !framing_.keep_alive || in_.size() < memory::Buffer::kUnreservedBytes) return;
+  if (buffer_->hasRequestedRoom()) return;
+  const std::size_t bytes = need_ != 0 ? need_ : memory::Buffer::kUsualBody;
+  if (buffer_->reserve(bytes) == memory::Buffer::Reserved::Rejected) dropBuffers();
+}
+
+void Connection::dropBuffers() {
+  if (held_ || blocked_ || out_.size() > kKeepBuffer || !framing_.keep_alive) {
+    net::resetOnClose(index_);
+    server_.remove(*this);
+    std::string().swap(out_);
+    sent_ = 0;
+  } else {
+    fail({503, kNoBufferRoom}, in_);
+    waiting_in_ = true;  // nothing more is read until the response has left
+  }
+  std::string().swap(in_);
+  std::string().swap(body_);
+  buffer_.reset();
+}
+
 void Connection::readAll() {
+  readSome();
+  if (!buffer_) return;
+  // Otherwise the responses of one turn could fill the budget, although their sockets would accept them.
+  if (out_.size() > kKeepBuffer && server_.memory_.budget.buffers().isShort()) {
+    server_.handler_.settle();
+    flush();
+  }
+  server_.memory_.buffers.enforce();
+}
+
+void Connection::readSome() {
   auto& buffer = *server_.buffer_;
   for (int i = 0; i < HttpServer::kReadsPerTurn; ++i) {
     if (closed_) return;
     const bool wanted = reading_ == Reading::On ? pieces_->state() == http::Parse::NeedMore : !held_ && !crammed();
     if (wanted && !unread_ && in_.empty()) received_at_ = server_.loop_.now();
-    unread_ = waiting_in_ || !wanted;
-    if (unread_) return;
+    unread_ = waiting_in_ || !wanted || (buffer_ && buffer_->isWaiting());
+    if (unread_) return server_.memory_.sockets.noteUnread(index_);
     const ssize_t got = socket_.receive(buffer);
     const int why = errno;
     if (handshaking_ && socket_.tls->established()) handshakeDone();
@@ -103,6 +184,11 @@ void Connection::readAll() {
     if (got < 0) return broken();
     if (got == 0) return endOfInput();
     if (!lingering_) take({buffer.data(), static_cast<std::size_t>(got)});
+    chargeBuffers();
+    if (buffer_) {
+      buffer_->noteTransfer(static_cast<std::size_t>(got));
+      reserveBody();
+    }
     // The end may have been told together with the last bytes, and is told only once.
     if (got < static_cast<ssize_t>(buffer.size()) && !ending_ && !socket_.ended()) return;
   }
@@ -145,6 +231,8 @@ void Connection::take(std::string_view fresh) {
     const std::size_t used = process(fresh);
     if (!closed_) in_.assign(fresh.substr(used));
   } else {
+    // Growing by doubling would need up to twice the memory of the body.
+    if (need_ > in_.capacity() && in_.size() >= memory::Buffer::kUnreservedBytes) in_.reserve(need_);
     in_.append(fresh);
     if (in_.size() < need_) return;
     const std::size_t used = process(in_);
@@ -171,6 +259,10 @@ std::size_t Connection::process(std::string_view bytes) {
       if (parsed == http::Parse::NeedMore) return wait(Waiting::Head), used;
       server_.last_post_.keep(rest.substr(0, head_size), head);
     }
+    if (seat_.isUnfinished()) {
+      seat_.noteHead();
+      if (!seat_.isUnfinished()) unlist();
+    }
     std::string_view body;
     std::size_t whole = 0;
     if (!takeBody(rest, head, head_size, body, whole))
@@ -178,8 +270,10 @@ std::size_t Connection::process(std::string_view bytes) {
     used += whole;
     need_ = chunks_fed_ = 0;
     first_ = continued_ = false;
+    buffer_.reset();
+    wants_keep_alive_ = head.keep_alive && !origin_.overload;
     framing_ = {static_cast<std::int8_t>(head.minor),
-                head.keep_alive && !origin_.overload && (!server_.draining_ || origin_.admin),
+                wants_keep_alive_ && !seat_.isInReserve() && (!server_.draining_ || origin_.admin),
                 head.method == http::Method::Head};
     server_.metrics_.requests.add();
     behind_ = rest.substr(whole);
@@ -341,7 +435,7 @@ void Connection::fail(const http::Problem& what, std::string_view request) {
   const auto head = restOfHead(request);
   headers_ = server_.handler_.linesFor(*this, head);
   const Answering answering(*this, &head);
-  problem(what.status, what.detail);
+  what.status == 503 ? retryLater(what.status, what.detail) : problem(what.status, what.detail);
 }
 
 void Connection::respond(int status, std::string_view content_type, std::string_view body,
@@ -357,6 +451,7 @@ void Connection::respond(int status, std::string_view content_type, std::string_
   http::appendHead(out_, status, framing_.minor, framing_.keep_alive, server_.date(), content_type,
                    bodiless ? std::nullopt : std::optional<std::size_t>(body.size()), headers);
   if (!framing_.head_only && !bodiless) out_ += body;
+  if (out_.size() > kKeepBuffer) chargeBuffers();
   server_.markDirty(*this);
 }
 
@@ -438,17 +533,21 @@ void Connection::flush() {
   dirty_ = false;
   if (closed_ || blocked_) return;
   if (sent_ < out_.size()) {
-    const ssize_t sent = socket_.send(std::string_view(out_).substr(sent_));
+    const iovec rest{out_.data() + sent_, out_.size() - sent_};
+    const ssize_t sent = server_.memory_.sockets.send(socket_, {&rest, 1});
     if (sent < 0 && errno != EAGAIN && errno != EINTR) return server_.remove(*this);
     sent_ += static_cast<std::size_t>(std::max<ssize_t>(sent, 0));
     if (sent_ < out_.size()) {
       blocked_ = true;
+      chargeBuffers();
+      if (buffer_ && sent > 0) buffer_->noteTransfer(static_cast<std::size_t>(sent));
       return wait(Waiting::Writing);
     }
   }
   out_.clear();
   sent_ = 0;
   if (out_.capacity() > kKeepBuffer) std::string().swap(out_);
+  if (buffer_) chargeBuffers();
   finish();
 }
 
@@ -469,6 +568,7 @@ void Connection::goodbye() {
   std::string().swap(in_);
   std::string().swap(body_);
   body_room_.reset();
+  buffer_.reset();
   socket_.sayGoodbye();
   ::shutdown(socket_.fd.get(), SHUT_WR);
   wait(Waiting::Goodbye);
@@ -479,6 +579,7 @@ void Connection::goodbye() {
 void Connection::resume() {
   if (reading_ == Reading::On) {
     take({});
+    chargeBuffers();
     return server_.readAgain(*this);
   }
   if (held_ || lingering_) return;
@@ -486,6 +587,7 @@ void Connection::resume() {
   if (!in_.empty()) {
     const std::size_t used = process(in_);
     if (!closed_) in_.erase(0, used);
+    chargeBuffers();
   }
   if (closed_ || held_) return;
   if (in_.empty()) wait(Waiting::Request);
@@ -494,7 +596,7 @@ void Connection::resume() {
 
 void Connection::wait(Waiting waiting) {
   if (waiting_ == waiting && waiting != Waiting::Request && waiting != Waiting::SlowBody) return;
-  server_.enlist(*this, waiting);
+  server_.enlist(*this, waiting == Waiting::Request && seat_.isPublisher() ? Waiting::NextPublish : waiting);
 }
 
 }  // namespace sse::server

@@ -9,6 +9,7 @@
 #include "http/chunked_decoder.h"
 #include "http/head.h"
 #include "http/piece_decoder.h"
+#include "memory/buffer_list.h"
 #include "net/connected.h"
 #include "net/event_loop.h"
 #include "server/exchange.h"
@@ -23,9 +24,10 @@ class HttpServer;
 /// in one write at the end of the turn.
 class Connection final : public net::Pollable, public Exchange, public Idle {
  public:
-  Connection(HttpServer& server, net::Connected socket, const Origin& origin);
+  Connection(HttpServer& server, net::Connected socket, const Origin& origin, net::Seat seat);
 
   void onReady(std::uint32_t ready) override;
+  void onStalled() override;
   bool closeIdle() override;
 
   [[nodiscard]] ConnectionId id() const override { return {index_, generation_, 0}; }
@@ -33,7 +35,10 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   [[nodiscard]] bool hungUp() const override { return closed_ || ending_ || peer_done_; }
   [[nodiscard]] const Origin& origin() const override { return origin_; }
   [[nodiscard]] const net::TlsSession* tls() const override { return socket_.tls.get(); }
+  [[nodiscard]] const net::Seat& seat() const { return seat_; }
 
+  [[nodiscard]] net::Seat::Shortage admitStream() override;
+  bool admitPublisher() override;
   void respond(int status, std::string_view content_type, std::string_view body,
                std::span<const http::Header> extra = {}) override;
   void respondId(std::string_view id) override;
@@ -51,12 +56,36 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
 
  private:
   friend class HttpServer;
-  enum class Waiting : std::uint8_t { Nothing, Handshake, Head, Body, SlowBody, Piece, Request, Writing, Goodbye };
+  /// A publisher waits for its next request in two states, NextPublish and then LatePublish.
+  enum class Waiting : std::uint8_t {
+    Nothing,
+    Handshake,
+    Head,
+    Body,
+    SlowBody,
+    Piece,
+    Request,
+    NextPublish,
+    LatePublish,
+    Writing,
+    Goodbye
+  };
 
   /// It may be closed to make room for another: it waits for a request, or for its client to close.
-  [[nodiscard]] bool isIdle() const { return waiting_ == Waiting::Request || waiting_ == Waiting::Goodbye; }
+  [[nodiscard]] bool isIdle() const {
+    return waiting_ == Waiting::Request || waiting_ == Waiting::LatePublish || waiting_ == Waiting::Goodbye;
+  }
   [[nodiscard]] bool holdBody(std::size_t bytes);
+  [[nodiscard]] bool closeUnfinished();
+  /// Call this when the connection may have left the reserve.
+  void keepIfAdmitted(bool was_in_reserve);
+  /// Updates what the connection's buffers count in the node's budget.
+  void chargeBuffers();
+  /// Waits for room, or rejects the request, if a large body is arriving.
+  void reserveBody();
+  void dropBuffers();
   void readAll();
+  void readSome();
   void handshakeDone();
   void broken();
   void endOfInput();
@@ -86,7 +115,9 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   const int index_;  ///< the descriptor, also after it was given away
   std::uint64_t generation_ = 0;
   const Origin origin_;
-  std::string_view behind_;  ///< what came after the request, during onRequest
+  net::Seat seat_;
+  std::unique_ptr<memory::Buffer> buffer_;  ///< null while the buffers are small
+  std::string_view behind_;                 ///< what came after the request, during onRequest
   std::string in_;
   std::string out_;
   std::size_t sent_ = 0;
@@ -100,13 +131,14 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   Connection* older_ = nullptr;
   std::int64_t deadline_ms_ = 0;
   Waiting waiting_ = Waiting::Nothing;
-  bool handshaking_ = false;  ///< of TLS
-  bool waiting_in_ = false;   ///< a further request may be there that is not looked at yet
-  bool unread_ = false;       ///< the socket may have bytes that were left there
-  bool ending_ = false;       ///< the end of the other side's bytes is near: to be read up to there
-  bool peer_done_ = false;    ///< the other side sends no more
-  bool first_ = true;         ///< no request has been read yet
-  bool continued_ = false;    ///< 100 has been sent for the request under way
+  bool handshaking_ = false;      ///< of TLS
+  bool waiting_in_ = false;       ///< a further request may be there that is not looked at yet
+  bool unread_ = false;           ///< the socket may have bytes that were left there
+  bool ending_ = false;           ///< the end of the other side's bytes is near: to be read up to there
+  bool peer_done_ = false;        ///< the other side sends no more
+  bool first_ = true;             ///< no request has been read yet
+  bool continued_ = false;        ///< 100 has been sent for the request under way
+  bool wants_keep_alive_ = true;  ///< the current request allows further ones
   bool dirty_ = false;
   bool blocked_ = false;    ///< the socket is full
   bool lingering_ = false;  ///< only waits for the other side to close

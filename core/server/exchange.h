@@ -14,6 +14,7 @@
 #include "http/response.h"
 #include "net/connected.h"
 #include "net/outlet.h"
+#include "net/seat.h"
 #include "sse/loop.h"
 
 namespace sse::server {
@@ -32,7 +33,7 @@ struct ConnectionId {
 /// Where requests of a connection come from.
 struct Origin {
   net::Address address{};
-  bool overload = false;  ///< over a connection limit: everything is to be refused for now
+  bool overload = false;  ///< over limits.connections_per_address: streams and publishes are rejected
   bool admin = false;     ///< by admin.port
 };
 
@@ -45,6 +46,9 @@ inline constexpr http::Header kStreamLines[] = {{"Cache-Control", "no-store, no-
 
 /// What a request is told by limits.piece_time.
 inline constexpr const char* kLatePiece = "request body: timed out waiting for the next chunk (limits.piece_time)";
+
+/// The error for a request that does not fit into the node's buffer budget or memory limit.
+inline constexpr const char* kNoBufferRoom = "memory: the node cannot buffer this request now; retry later";
 
 /// What a stream of events goes out by: a socket of its own, or an outlet of a shared connection.
 struct Upstream {
@@ -112,6 +116,13 @@ class Exchange {
   [[nodiscard]] std::string address() const { return net::addressText(origin().address); }
   /// When the loop began to read the request. For a pipelined request it may be the time of an earlier one. [loop]
   [[nodiscard]] Clock::time_point receivedAt() const { return received_at_; }
+
+  /// Decides whether the node has room for a stream or poll on this connection. If not, the client is told to use
+  /// another connection next time, which may lead to another node. [loop]
+  [[nodiscard]] virtual net::Seat::Shortage admitStream() = 0;
+  /// Call this for an authorized publisher, before responding. Returns false if the node is so full that the connection
+  /// will be closed after the response, and must not be used for a long upload. [loop]
+  virtual bool admitPublisher() = 0;
 
   /// Answers the request being handled, or held. HEAD gets the head alone. Cache-Control defaults to no-store. [loop]
   virtual void respond(int status, std::string_view content_type, std::string_view body,

@@ -5,6 +5,7 @@
 #include <sys/epoll.h>
 
 #include "http/head_parser.h"
+#include "net/socket_probe.h"
 #include "server/http2_server.h"
 #include "server/http_server.h"
 #include "server/rest_of_head.h"
@@ -14,10 +15,11 @@ namespace {
 
 constexpr std::size_t kMaxParts = 1024;     ///< the system takes no more in one write
 constexpr std::int64_t kRestTimeMs = 1000;  ///< for a client to see that it need not send the rest of a request
-/// While the send queues of all connections together hold kCrowdedQueues bytes, each accepts only one more frame after
-/// kMaxCopiesWhenCrowded private bytes. Shared bytes cost no memory, and may still fill `http2.send_queue`.
-constexpr std::int64_t kCrowdedQueues = 32 << 20;
+/// While the send queues of all connections together hold a quarter of the buffer budget, each accepts only one more
+/// frame after this many private bytes. Shared bytes cost no memory, and may still fill `http2.send_queue`.
 constexpr std::size_t kMaxCopiesWhenCrowded = 4 << 10;
+/// A nearly exhausted node closes a connection that has more open requests than this, none of them authorized.
+constexpr std::size_t kMaxAnonymousRequests = 16;
 
 http::Http2Limits limitsOf(const ServerSettings& settings) {
   http::Http2Limits limits = settings.http2;
@@ -28,13 +30,14 @@ http::Http2Limits limitsOf(const ServerSettings& settings) {
 
 }  // namespace
 
-Http2Connection::Http2Connection(Http2Server& server, net::Connected socket, const Origin& origin,
+Http2Connection::Http2Connection(Http2Server& server, net::Connected socket, const Origin& origin, net::Seat seat,
                                  std::uint64_t generation)
     : server_(server),
       socket_(std::move(socket)),
       index_(socket_.fd.get()),
       generation_(generation),
       origin_(origin),
+      seat_(std::move(seat)),
       session_(*this, limitsOf(server.settings_)),
       quiet_since_(server.nowSeconds()) {}
 
@@ -53,16 +56,37 @@ void Http2Connection::onReady(std::uint32_t ready) {
   if ((ready & (EPOLLIN | EPOLLRDHUP)) != 0) readAll();
 }
 
+void Http2Connection::onStalled() {
+  for (const Http2Exchange* exchange : exchanges_) {
+    if (exchange->user_ != nullptr) exchange->user_->onStalled();
+  }
+  close();
+}
+
+bool Http2Connection::awaitsHandler() const {
+  return std::ranges::any_of(exchanges_, [](const Http2Exchange* exchange) { return exchange->held(); });
+}
+
+bool Http2Connection::closeUnfinished() {
+  server_.handler_.settle();
+  const bool is_our_turn = dirty_ || awaitsHandler() || net::hasUnreadBytes(index_);
+  if (is_our_turn || !seat_.isOverdue(index_, server_.loop_.now())) return false;
+  close();
+  return true;
+}
+
 bool Http2Connection::closeIdle() {
+  if (seat_.isUnfinished()) return closeUnfinished();
   if (ending_ || !exchanges_.empty() || outbox_.size() > 0) return false;
   ending_ = true;
-  server_.http_.idle(origin_).remove(*this);
+  unlist();
   goodbye();
   return true;
 }
 
 void Http2Connection::begin(std::string_view received) {
-  server_.http_.idle(origin_).add(*this);
+  seat_.noteHead();
+  (seat_.isUnfinished() ? server_.http_.unfinished(origin_) : server_.http_.idle(origin_)).add(*this);
   take(received);
   readAll();
 }
@@ -90,6 +114,12 @@ void Http2Connection::take(std::string_view bytes) {
   count();
   markDirty();
   dispatch();
+  if (closed_ || busy_ <= kMaxAnonymousRequests || seat_.isAdmitted()) return;
+  auto& budget = server_.http_.memory().budget;
+  budget.noteGrowth(busy_ << 10);
+  if (budget.pressure() < memory::Pressure::RejectState || awaitsHandler()) return;
+  budget.limited().buffers_dropped.add();
+  close();
 }
 
 void Http2Connection::produce() {
@@ -110,7 +140,7 @@ http::Http2Stream* Http2Connection::onStream(std::int32_t /*id*/) {
   auto* exchange = new Http2Exchange(*this, static_cast<std::uint32_t>(exchanges_.size()));
   exchange->since_ = server_.nowSeconds();
   exchange->received_at_ = server_.loop_.now();
-  if (exchanges_.empty()) server_.http_.idle(origin_).remove(*this);
+  if (!seat_.isUnfinished()) unlist();
   exchanges_.push_back(exchange);
   ++busy_;
   server_.metrics_.http2_streams.add(1);
@@ -118,12 +148,15 @@ http::Http2Stream* Http2Connection::onStream(std::int32_t /*id*/) {
 }
 
 void Http2Connection::onRequest(http::Http2Stream& stream) {
-  todo_.push_back({static_cast<Http2Exchange*>(&stream), What::Request});
+  auto& exchange = static_cast<Http2Exchange&>(stream);
+  exchange.buffer_.reset();
+  todo_.push_back({&exchange, What::Request});
 }
 
 void Http2Connection::onClosed(http::Http2Stream& stream) {
   auto& exchange = static_cast<Http2Exchange&>(stream);
   exchange.closed_ = true;
+  exchange.buffer_.reset();
   todo_.push_back({&exchange, What::Closed});
   markDirty();
 }
@@ -140,6 +173,10 @@ void Http2Connection::dispatch() {
       continue;
     } else if (what == What::Request) {
       handle(*exchange);
+      if (exchange->buffer_) keepWithinBudget();
+    } else if (what == What::Buffered) {
+      exchange->chargeRequest();
+      if (exchange->buffer_) keepWithinBudget();
     } else {
       exchange->writable_ = false;
       if (exchange->user_ == nullptr) continue;
@@ -148,6 +185,14 @@ void Http2Connection::dispatch() {
     }
   }
   todo_.clear();
+}
+
+/// Sends first, because the responses of one turn could fill the budget although their sockets would accept them.
+void Http2Connection::keepWithinBudget() {
+  auto& memory = server_.http_.memory();
+  if (!memory.budget.buffers().isShort()) return;
+  if (!blocked_ && !broken_) produce();
+  memory.buffers.enforce();
 }
 
 void Http2Connection::handle(Http2Exchange& exchange) {
@@ -182,6 +227,7 @@ void Http2Connection::refuse(Http2Exchange& exchange, const http::Problem& probl
 /// The stream is over: its user is told, and the object goes with the turn.
 void Http2Connection::forget(Http2Exchange& exchange) {
   exchange.closed_ = true;
+  exchange.buffer_.reset();
   if (!exchange.streaming_ || exchange.finished_) --busy_;
   if (exchange.waiting_) std::erase(waiting_, &exchange);
   exchanges_[exchange.place_] = exchanges_.back();
@@ -190,7 +236,7 @@ void Http2Connection::forget(Http2Exchange& exchange) {
   if (exchanges_.empty()) {
     quiet_since_ = server_.nowSeconds();
     std::vector<Http2Exchange*>().swap(exchanges_);
-    if (!closed_) server_.http_.idle(origin_).add(*this);
+    if (!closed_ && !seat_.isUnfinished() && !seat_.isPublisher()) server_.http_.idle(origin_).add(*this);
   }
   server_.metrics_.http2_streams.add(-1);
   if (auto* user = std::exchange(exchange.user_, nullptr)) user->onReady(EPOLLHUP);
@@ -236,7 +282,9 @@ bool Http2Connection::room() {
 }
 
 bool Http2Connection::hasTooManyCopies() const {
-  return outbox_.copiedSize() >= kMaxCopiesWhenCrowded && server_.metrics_.http2_queued.value() >= kCrowdedQueues;
+  if (outbox_.copiedSize() < kMaxCopiesWhenCrowded) return false;
+  const std::size_t crowded = server_.http_.memory().budget.buffers().limit() / 4;
+  return std::cmp_greater_equal(server_.metrics_.http2_queued.value(), crowded);
 }
 
 void Http2Connection::waitForRoom(Http2Exchange& exchange) {
@@ -263,10 +311,11 @@ void Http2Connection::flush() {
     auto& parts = server_.parts_;
     parts.clear();
     outbox_.gather(parts, kMaxParts);
-    const ssize_t sent = socket_.send(parts);
+    const ssize_t sent = server_.http_.memory().sockets.send(socket_, parts);
     if (sent < 0 && errno == EINTR) continue;
     if (sent >= 0) {
       outbox_.sent(static_cast<std::size_t>(sent));
+      if (buffer_) buffer_->noteTransfer(static_cast<std::size_t>(sent));
     } else if (errno == EAGAIN) {
       blocked_ = true;
       outbox_.compact();
@@ -296,17 +345,27 @@ bool Http2Connection::turn() {
 void Http2Connection::report() {
   server_.metrics_.http2_queued.add(static_cast<std::int64_t>(outbox_.size()) - static_cast<std::int64_t>(reported_));
   reported_ = outbox_.size();
+  if (!blocked_ || outbox_.copiedSize() < kMaxCopiesWhenCrowded) return buffer_.reset();
+  if (!buffer_) {
+    const auto drop = [this] {
+      net::resetOnClose(index_);
+      onStalled();
+    };
+    buffer_ = std::make_unique<memory::Buffer>(server_.http_.memory().buffers, memory::Buffer::Callbacks{drop});
+  }
+  buffer_->set(memory::Use::Response, outbox_.copiedSize());
 }
 
 void Http2Connection::close() {
   if (closed_) return;
   closed_ = true;
-  server_.http_.idle(origin_).remove(*this);
+  unlist();
   while (!exchanges_.empty()) forget(*exchanges_.back());
   outbox_.clear();
   report();
   if (!broken_) socket_.sayGoodbye();
   server_.loop_.remove(index_);
+  server_.http_.memory().sockets.noteClosing(socket_);
   server_.release(*this);
 }
 
@@ -338,6 +397,9 @@ void Http2Connection::tick(std::uint32_t now_s) {
   }
   if (exchanges_.empty() && late(quiet_since_, server_.settings_.idle_time_ms)) {
     return endLate(server_.metrics_.limited_idle_time);
+  }
+  if (exchanges_.empty() && !isListed() && late(quiet_since_, server_.http_.publisherGraceMs())) {
+    server_.http_.idle(origin_).add(*this);
   }
   if (busy_ > 0) tickStreams(now_s);
 }

@@ -23,10 +23,12 @@ class Http2Server;
 /// it. Owned by its Http2Server, lives on its loop.
 class Http2Connection final : public net::Pollable, public Idle, private http::Http2Session::Owner {
  public:
-  Http2Connection(Http2Server& server, net::Connected socket, const Origin& origin, std::uint64_t generation);
+  Http2Connection(Http2Server& server, net::Connected socket, const Origin& origin, net::Seat seat,
+                  std::uint64_t generation);
   ~Http2Connection();
 
   void onReady(std::uint32_t ready) override;
+  void onStalled() override;
   bool closeIdle() override;
   /// Takes what was read already, then reads on. [loop]
   void begin(std::string_view received);
@@ -62,7 +64,7 @@ class Http2Connection final : public net::Pollable, public Idle, private http::H
     std::size_t left = 0;
     std::size_t offset = 0;  ///< of the first piece, taken already
   };
-  enum class What : std::uint8_t { Request, Pieces, Writable, Closed };
+  enum class What : std::uint8_t { Request, Buffered, Pieces, Writable, Closed };
   struct Todo {
     Http2Exchange* exchange;
     What what;
@@ -74,6 +76,9 @@ class Http2Connection final : public net::Pollable, public Idle, private http::H
   void onBytes(std::string_view bytes) override { outbox_.copy(bytes); }
   bool room() override;
 
+  [[nodiscard]] bool closeUnfinished();
+  [[nodiscard]] bool awaitsHandler() const;
+  void keepWithinBudget();
   void take(std::string_view bytes);
   void produce();
   void count();
@@ -97,6 +102,8 @@ class Http2Connection final : public net::Pollable, public Idle, private http::H
   const int index_;
   const std::uint64_t generation_;
   const Origin origin_;
+  net::Seat seat_;
+  std::unique_ptr<memory::Buffer> buffer_;  ///< for the outbox, while the socket is full
   net::Outbox outbox_;
   http::Http2Session session_;
   std::vector<Http2Exchange*> exchanges_;  ///< owned
@@ -112,7 +119,7 @@ class Http2Connection final : public net::Pollable, public Idle, private http::H
   bool overdue_ = false;  ///< it was ending when it was last looked at
   bool flooded_ = false;
   bool noticed_ = false;
-  bool farewelled_ = false;  ///< over a connection limit, and answered: no further requests
+  bool farewelled_ = false;  ///< over the limit of its address, and answered: no further requests
   bool dirty_ = false;
   bool closed_ = false;
 };

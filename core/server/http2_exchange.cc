@@ -9,12 +9,34 @@
 #include "server/http_server.h"
 
 namespace sse::server {
+namespace {
+
+/// The memory of a stream and its request, without their text.
+constexpr std::size_t kStreamOverhead = 1536;
+/// A response of this size is normally sent in the same turn, and is charged only if it cannot be.
+constexpr std::size_t kSmallResponse = 2 << 10;
+/// A flood resets its streams as fast as it can, whereas a user who gives up has waited at least this long.
+constexpr Duration kEstablishedAfter{100};
+
+}  // namespace
 
 ConnectionId Http2Exchange::id() const { return {connection_.fd(), connection_.generation(), stream_id}; }
 
 const Origin& Http2Exchange::origin() const { return connection_.origin(); }
 
 const net::TlsSession* Http2Exchange::tls() const { return connection_.tls(); }
+
+net::Seat::Shortage Http2Exchange::admitStream() {
+  const auto shortage = connection_.seat_.admitStream();
+  shortage == net::Seat::Shortage::None ? connection_.unlist() : connection_.shutdownNotice();
+  return shortage;
+}
+
+bool Http2Exchange::admitPublisher() {
+  const bool is_admitted = connection_.seat_.admitPublisher();
+  if (is_admitted) connection_.unlist();
+  return is_admitted;
+}
 
 void Http2Exchange::respond(int status, std::string_view content_type, std::string_view body,
                             std::span<const http::Header> extra) {
@@ -42,6 +64,11 @@ void Http2Exchange::sendResponse(int status, std::string_view content_type, std:
   connection_.session_.respond(*this, status, lines, head_only);
   body_ = std::make_unique<std::string>(head_only ? std::string_view() : body);
   since_ = connection_.server_.nowSeconds();
+  buffer_.reset();
+  if (body_->size() > kSmallResponse || connection_.blocked_ || !connection_.session_.canSend(*this, body_->size())) {
+    charge(memory::Use::Response, body_->size());
+  }
+  if (connection_.seat_.isInReserve()) connection_.shutdownNotice();
   connection_.markDirty();
 }
 
@@ -119,8 +146,65 @@ void Http2Exchange::onPieces() {
   if (reading_ == Reading::On) connection_.todo_.push_back({this, Http2Connection::What::Pieces});
 }
 
+void Http2Exchange::onBuffered(std::size_t bytes) {
+  if (buffer_) buffer_->noteTransfer(bytes);
+  if (!std::exchange(has_grown_, true)) connection_.todo_.push_back({this, Http2Connection::What::Buffered});
+}
+
+bool Http2Exchange::isEstablished() const {
+  return streaming_ || answering() || connection_.server_.loop_.now() - received_at_ >= kEstablishedAfter;
+}
+
+void Http2Exchange::chargeRequest() {
+  using memory::Buffer;
+  has_grown_ = false;
+  if (!incoming || incoming->problem().status != 0) return;
+  if (incoming->inPieces()) {
+    const bool is_waiting = reading_ != Reading::On && incoming->bufferedSize() > kSmallResponse;
+    return is_waiting ? charge(memory::Use::Request, incoming->bufferedSize()) : buffer_.reset();
+  }
+  if (incoming->finished()) return;
+  charge(memory::Use::Request, incoming->bufferedSize());
+  if (incoming->bodySize() >= Buffer::kUnreservedBytes && !buffer_->hasRequestedRoom()) {
+    const auto length = incoming->announcedLength();
+    if (buffer_->reserve(length != 0 ? length : Buffer::kUsualBody) == Buffer::Reserved::Rejected) return dropBuffer();
+  }
+  if (!buffer_->isWaiting()) connection_.session_.continueBody(*this);
+}
+
+void Http2Exchange::charge(memory::Use use, std::size_t bytes) {
+  if (!buffer_) {
+    const auto proceed = [this] {
+      connection_.session_.continueBody(*this);
+      connection_.markDirty();
+    };
+    buffer_ = std::make_unique<memory::Buffer>(connection_.server_.http_.memory().buffers,
+                                               memory::Buffer::Callbacks{[this] { dropBuffer(); }, proceed});
+  }
+  buffer_->set(use, kStreamOverhead + bytes);
+}
+
+void Http2Exchange::dropBuffer() {
+  buffer_.reset();
+  // An unfinished header block holds up the whole connection.
+  if (incoming && !incoming->fieldsEnded()) return connection_.close();
+  if (incoming && !incoming->inPieces() && !answering()) {
+    connection_.session_.refuse(*this, 503, kNoBufferRoom);
+    connection_.refuse(*this, incoming->problem(), incoming->takeText());
+    // Charging this response would make it the next to be dropped, before it has had a chance to leave.
+    return buffer_.reset();
+  }
+  closed_ = true;
+  connection_.session_.reset(*this);
+  connection_.markDirty();
+  if (body_) std::string().swap(*body_);
+  if (incoming && incoming->inPieces()) incoming.reset();
+  loseBody(BodyReader::Lost::Gone);
+}
+
 void Http2Exchange::handPieces() {
   if (reading_ != Reading::On) return;
+  buffer_.reset();
   connection_.markDirty();
   if (const std::string bytes = incoming->takePieces(); !bytes.empty()) {
     since_ = connection_.server_.nowSeconds();
@@ -198,6 +282,7 @@ void Http2Exchange::put(std::size_t size) {
   if (!streaming_) {
     outbox.copy(std::string_view(*body_).substr(sent_, size));
     sent_ += static_cast<std::uint32_t>(size);
+    if (buffer_) buffer_->noteTransfer(size);
     return;
   }
   auto& sending = connection_.sending_;

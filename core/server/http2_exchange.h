@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "http/http2_session.h"
+#include "memory/buffer_list.h"
 #include "server/exchange.h"
 
 namespace sse::server {
@@ -23,6 +24,8 @@ class Http2Exchange final : public Exchange, public net::Outlet, public http::Ht
   [[nodiscard]] bool closed() const override { return closed_; }
   [[nodiscard]] const Origin& origin() const override;
   [[nodiscard]] const net::TlsSession* tls() const override;
+  [[nodiscard]] net::Seat::Shortage admitStream() override;
+  bool admitPublisher() override;
   void respond(int status, std::string_view content_type, std::string_view body,
                std::span<const http::Header> extra = {}) override;
   void respondId(std::string_view id) override;
@@ -45,6 +48,8 @@ class Http2Exchange final : public Exchange, public net::Outlet, public http::Ht
   http::BodyTerms bodyTerms(std::string_view path) override;
   std::unique_ptr<http::BodyRoom> bodyRoom() override;
   void onPieces() override;
+  void onBuffered(std::size_t bytes) override;
+  [[nodiscard]] bool isEstablished() const override;
 
  private:
   friend class Http2Connection;
@@ -55,18 +60,24 @@ class Http2Exchange final : public Exchange, public net::Outlet, public http::Ht
   void handPieces();
   /// The request is answered: what comes of its body is dropped.
   void leavePieces();
+  /// Charges what has arrived of the request to the node's budget, and lets the client continue if there is room.
+  void chargeRequest();
+  void charge(memory::Use use, std::size_t bytes);
+  void dropBuffer();
   [[nodiscard]] bool answering() const { return body_ != nullptr || finished_; }
 
   std::uint32_t sent_ = 0;  ///< of `body_`
   Http2Connection& connection_;
   net::Pollable* user_ = nullptr;
-  std::unique_ptr<std::string> body_;  ///< of the response, while it goes out
-  std::uint32_t place_;                ///< among the connection's
-  std::uint32_t since_ = 0;            ///< loop seconds of the last progress, where there is a deadline
+  std::unique_ptr<std::string> body_;       ///< of the response, while it goes out
+  std::unique_ptr<memory::Buffer> buffer_;  ///< of an unfinished request, or of a response that has to wait
+  std::uint32_t place_;                     ///< among the connection's
+  std::uint32_t since_ = 0;                 ///< loop seconds of the last progress, where there is a deadline
   bool streaming_ = false;
   bool finished_ = false;
-  bool waiting_ = false;   ///< for room in the outbox
-  bool writable_ = false;  ///< its window has opened; to be told
+  bool waiting_ = false;    ///< for room in the outbox
+  bool writable_ = false;   ///< its window has opened; to be told
+  bool has_grown_ = false;  ///< `chargeRequest` is due
   bool closed_ = false;
 };
 

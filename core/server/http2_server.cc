@@ -18,12 +18,13 @@ std::int64_t Http2Server::nowMs() const {
   return std::chrono::duration_cast<Duration>(loop_.now().time_since_epoch()).count();
 }
 
-void Http2Server::adopt(net::Connected socket, const Origin& origin, std::uint64_t generation,
+void Http2Server::adopt(net::Connected socket, const Origin& origin, net::Seat seat, std::uint64_t generation,
                         std::string_view received) {
   const int fd = socket.fd.get();
   const auto index = static_cast<std::size_t>(fd);
   if (index >= connections_.size()) connections_.resize(std::max(index + 1, connections_.size() * 2));
-  connections_[index] = std::make_unique<Http2Connection>(*this, std::move(socket), origin, generation);
+  connections_[index] =
+      std::make_unique<Http2Connection>(*this, std::move(socket), origin, std::move(seat), generation);
   auto& connection = *connections_[index];
   loop_.retarget(fd, &connection);
   metrics_.http2_connections.add(1);

@@ -25,10 +25,12 @@ class Http2Server {
   ~Http2Server();
 
   /// Takes over a connection that is watched already, with what was read of it.
-  void adopt(net::Connected socket, const Origin& origin, std::uint64_t generation, std::string_view received);
+  void adopt(net::Connected socket, const Origin& origin, net::Seat seat, std::uint64_t generation,
+             std::string_view received);
   [[nodiscard]] Exchange* find(const ConnectionId& id) const;
   /// Writes what is due on all connections; true when there is more to do at once.
   bool turn();
+  [[nodiscard]] bool hasWork() const { return !dirty_.empty(); }
   /// Looks at a share of the connections, at all of them once in ten calls.
   void tick();
   /// Asks all clients to send further requests elsewhere.

@@ -18,6 +18,9 @@ constexpr Duration kAcceptRetry{100};
 constexpr Duration kIdleCloses{2};  ///< until a connection that makes room is gone
 constexpr Duration kTlsFailureEvery{10'000};
 constexpr int kAcceptsPerTurn = 256;
+constexpr std::size_t kUnfinishedClosedTogether = 8;
+constexpr std::int64_t kPublisherGraceMs = 10'000;
+constexpr Duration kIdleTimeWhenFull{5'000};
 constexpr std::int64_t kGoodbyeMs = 2'000;
 constexpr std::uint32_t kEvents = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
 
@@ -46,13 +49,15 @@ class HttpServer::Listener final : public net::Pollable {
 std::string HttpServer::Listener::fullText() const {
   const std::string most = std::to_string(admission.limits().connections);
   if (admin) return "admin.port: " + most + " connections are open; accepting is paused until some close";
+  if (admission.hasSlot()) return "memory: the node is nearly full; accepting is paused until some connections close";
   return "limits.connections: " + most + " connections are open, plus " + std::to_string(admission.limits().reserve) +
-         " that are being rejected; accepting is paused until some close";
+         " in the reserve; accepting is paused until some close";
 }
 
-HttpServer::HttpServer(net::EventLoop& loop, Handler& handler, const ServerSettings& settings, ServerMetrics& metrics,
-                       Logger& log)
+HttpServer::HttpServer(net::EventLoop& loop, net::LoopMemory& memory, Handler& handler, const ServerSettings& settings,
+                       ServerMetrics& metrics, Logger& log)
     : loop_(loop),
+      memory_(memory),
       handler_(handler),
       settings_(settings),
       metrics_(metrics),
@@ -69,12 +74,16 @@ HttpServer::HttpServer(net::EventLoop& loop, Handler& handler, const ServerSetti
   set(Waiting::SlowBody, settings.piece_time_ms);
   set(Waiting::Piece, settings.piece_time_ms);
   set(Waiting::Request, settings.idle_time_ms);
+  set(Waiting::NextPublish, publisherGraceMs());
+  set(Waiting::LatePublish, settings.idle_time_ms - publisherGraceMs());
   set(Waiting::Writing, settings.body_time_ms);
   set(Waiting::Goodbye, kGoodbyeMs);
   ticker_ = loop_.after(kTick, [this] { tick(); });
 }
 
 HttpServer::~HttpServer() = default;
+
+std::int64_t HttpServer::publisherGraceMs() const { return std::min(kPublisherGraceMs, settings_.idle_time_ms / 2); }
 
 std::int64_t HttpServer::nowMs() const {
   return std::chrono::duration_cast<Duration>(loop_.now().time_since_epoch()).count();
@@ -83,6 +92,8 @@ std::int64_t HttpServer::nowMs() const {
 void HttpServer::listen(base::Fd listener, net::Admission& admission, bool admin) {
   auto& idle = idle_[admin ? 1 : 0];
   if (!idle) idle = std::make_unique<IdleList>(loop_, admission.idle(), metrics_.idle_closed);
+  auto& unfinished = unfinished_[admin ? 1 : 0];
+  if (!unfinished) unfinished = std::make_unique<IdleList>(loop_, admission.unfinished(), metrics_.unfinished_closed);
   listeners_.push_back(std::make_shared<Listener>(*this, std::move(listener), admission, admin));
   SSE_CHECK(loop_.add(listeners_.back()->fd.get(), EPOLLIN, listeners_.back().get()));
 }
@@ -104,9 +115,7 @@ void HttpServer::closeListeners() {
 /// Whether there may be more to accept.
 bool HttpServer::accept(Listener& listener) {
   for (int i = 0; i < kAcceptsPerTurn; ++i) {
-    if (!listener.admission.room()) {
-      return pause(listener, listener.fullText(), listener.admission.idle().makeRoom(1)), false;
-    }
+    if (!listener.admission.room()) return makeRoom(listener), false;
     sockaddr_storage address;  // NOLINT(cppcoreguidelines-pro-type-member-init): filled by the kernel
     socklen_t size = sizeof address;
     const int fd =
@@ -126,6 +135,16 @@ bool HttpServer::accept(Listener& listener) {
     if (why == EAGAIN) return false;
   }
   return true;
+}
+
+void HttpServer::makeRoom(Listener& listener) {
+  auto& admission = listener.admission;
+  bool room_comes = !admission.hasSlot() && admission.idle().makeRoom(1);
+  if (!room_comes) {
+    room_comes = admission.unfinished().makeRoom(1);
+    admission.unfinished().makeRoom(kUnfinishedClosedTogether);
+  }
+  pause(listener, listener.fullText(), room_comes);
 }
 
 /// For a moment if an idle connection makes room, else for longer and with a warning.
@@ -151,11 +170,12 @@ void HttpServer::adopt(int fd, const net::Address& address, Listener& listener) 
   if (verdict == Verdict::OverLimit) metrics_.overload_connections.add();
   if (verdict == Verdict::AddressFull) return;
   if (verdict == Verdict::Admitted) listener.told = false;
-  const bool overload = verdict != Verdict::Admitted;
+  net::Seat seat = of_address ? net::Seat() : net::Seat(listener.admission, verdict == Verdict::OverLimit, loop_.now());
   net::Connected socket{std::move(owned), std::move(ticket)};
   if (tls_ && !listener.admin) socket.tls = std::make_unique<net::TlsSession>(tls_, fd);
   const auto first = socket.tls ? Connection::Waiting::Handshake : Connection::Waiting::Head;
-  if (add(std::move(socket), {address, overload, listener.admin}, first) != nullptr) metrics_.accepted.add();
+  if (add(std::move(socket), {address, of_address, listener.admin}, std::move(seat), first) != nullptr)
+    metrics_.accepted.add();
 }
 
 void HttpServer::reclaim(net::Connected socket, std::string unsent) {
@@ -163,7 +183,9 @@ void HttpServer::reclaim(net::Connected socket, std::string unsent) {
   sockaddr_storage address{};
   socklen_t size = sizeof address;
   if (::getpeername(socket.fd.get(), reinterpret_cast<sockaddr*>(&address), &size) != 0) return;
-  Connection* connection = add(std::move(socket), {.address = net::addressOf(address)}, Connection::Waiting::Request);
+  net::Seat seat(socket.ticket.admission());
+  Connection* connection =
+      add(std::move(socket), {.address = net::addressOf(address)}, std::move(seat), Connection::Waiting::Request);
   if (connection == nullptr) return;
   connection->handshaking_ = false;
   connection->first_ = false;
@@ -171,11 +193,11 @@ void HttpServer::reclaim(net::Connected socket, std::string unsent) {
   connection->flush();
 }
 
-Connection* HttpServer::add(net::Connected socket, const Origin& origin, Connection::Waiting waiting) {
+Connection* HttpServer::add(net::Connected socket, const Origin& origin, net::Seat seat, Connection::Waiting waiting) {
   const int fd = socket.fd.get();
   const auto index = static_cast<std::size_t>(fd);
   if (index >= connections_.size()) connections_.resize(std::max(index + 1, connections_.size() * 2));
-  auto connection = std::make_unique<Connection>(*this, std::move(socket), origin);
+  auto connection = std::make_unique<Connection>(*this, std::move(socket), origin, std::move(seat));
   connection->generation_ = ++generation_;
   if (!loop_.add(fd, kEvents, connection.get())) return nullptr;
   ++open_;
@@ -200,6 +222,7 @@ void HttpServer::remove(Connection& connection) {
   if (connection.closed_) return;
   connection.closed_ = true;
   loop_.remove(connection.socket_.fd.get());
+  memory_.sockets.noteClosing(connection.socket_);
   release(connection);
   connection.loseBody(BodyReader::Lost::Gone);
   if (connection.held_) handler_.onHangUp(connection.id());
@@ -208,6 +231,7 @@ void HttpServer::remove(Connection& connection) {
 /// The connection leaves the tables; whoever holds a reference in this turn finds it closed.
 void HttpServer::release(Connection& connection) {
   delist(connection);
+  connection.buffer_.reset();
   --open_;
   metrics_.connections.add(-1);
   auto& owned = connections_[static_cast<std::size_t>(connection.index_)];
@@ -221,7 +245,7 @@ Exchange* HttpServer::find(const ConnectionId& id) { return id.stream != 0 ? htt
 void HttpServer::toHttp2(Connection& connection, std::string_view received) {
   const auto generation = connection.generation_;
   auto socket = connection.detach();
-  http2_.adopt(std::move(socket), connection.origin_, generation, received);
+  http2_.adopt(std::move(socket), connection.origin_, std::move(connection.seat_), generation, received);
 }
 
 Connection* HttpServer::at(const ConnectionId& id) {
@@ -258,7 +282,9 @@ bool HttpServer::turn() {
     if (Connection* connection = at(id)) connection->readAll();
   }
   const bool more = http2_.turn();
-  return more || !again.empty() || !dirty_.empty() || !answered.empty() || !answered_.empty();
+  memory_.buffers.enforce();
+  return more || !again.empty() || !read_again_.empty() || http2_.hasWork() || !dirty_.empty() || !answered.empty() ||
+         !answered_.empty();
 }
 
 const std::string& HttpServer::date() {
@@ -273,7 +299,11 @@ const std::string& HttpServer::date() {
 void HttpServer::enlist(Connection& connection, Connection::Waiting waiting) {
   delist(connection);
   connection.waiting_ = waiting;
-  if (connection.isIdle()) idle(connection.origin_).add(connection);
+  if (connection.seat_.isUnfinished()) {
+    unfinished(connection.origin_).add(connection);
+  } else if (connection.isIdle()) {
+    idle(connection.origin_).add(connection);
+  }
   auto& list = lists_[static_cast<std::size_t>(waiting)];
   if (list.time_ms == 0) return;
   connection.deadline_ms_ = nowMs() + list.time_ms;
@@ -283,7 +313,7 @@ void HttpServer::enlist(Connection& connection, Connection::Waiting waiting) {
 }
 
 void HttpServer::delist(Connection& connection) {
-  if (connection.isIdle()) idle(connection.origin_).remove(connection);
+  connection.unlist();
   auto& list = lists_[static_cast<std::size_t>(connection.waiting_)];
   connection.waiting_ = Connection::Waiting::Nothing;
   if (list.time_ms == 0) return;
@@ -299,6 +329,9 @@ void HttpServer::tick() {
   for (auto& list : lists_) {
     while (list.oldest != nullptr && list.oldest->deadline_ms_ <= now) expire(*list.oldest);
   }
+  const auto pressure = memory_.budget.pressure();
+  if (pressure == memory::Pressure::None || !idle_[0]) return;
+  idle_[0]->closeOlderThan(pressure == memory::Pressure::MoveStreams ? Duration() : kIdleTimeWhenFull);
 }
 
 /// What `waiting` too long has used up; none for a wait that asks nothing of the client.
@@ -310,7 +343,9 @@ Counter* HttpServer::limitOf(Connection::Waiting waiting) {
     case Connection::Waiting::Writing: return &metrics_.limited_body_time;
     case Connection::Waiting::SlowBody:
     case Connection::Waiting::Piece: return &metrics_.limited_piece_time;
-    case Connection::Waiting::Request: return &metrics_.limited_idle_time;
+    case Connection::Waiting::Request:
+    case Connection::Waiting::LatePublish: return &metrics_.limited_idle_time;
+    case Connection::Waiting::NextPublish:
     case Connection::Waiting::Nothing:
     case Connection::Waiting::Goodbye: break;
   }
@@ -320,6 +355,7 @@ Counter* HttpServer::limitOf(Connection::Waiting waiting) {
 void HttpServer::expire(Connection& connection) {
   using Waiting = Connection::Waiting;
   const auto waiting = connection.waiting_;
+  if (waiting == Waiting::NextPublish) return enlist(connection, Waiting::LatePublish);
   const char* late = nullptr;  // of a request that has begun
   if (waiting == Waiting::Head && !connection.in_.empty())
     late = "request head: timed out before it was complete (limits.header_time)";

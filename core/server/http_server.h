@@ -12,6 +12,7 @@
 #include "http/last_post.h"
 #include "net/admission.h"
 #include "net/event_loop.h"
+#include "net/loop_memory.h"
 #include "net/tls_context.h"
 #include "server/connection.h"
 #include "server/http2_server.h"
@@ -25,8 +26,8 @@ namespace sse::server {
 /// pauses without spinning when descriptors run out, or room in its admission, and goes on when there is some.
 class HttpServer {
  public:
-  HttpServer(net::EventLoop& loop, Handler& handler, const ServerSettings& settings, ServerMetrics& metrics,
-             Logger& log);
+  HttpServer(net::EventLoop& loop, net::LoopMemory& memory, Handler& handler, const ServerSettings& settings,
+             ServerMetrics& metrics, Logger& log);
   ~HttpServer();
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
@@ -63,6 +64,12 @@ class HttpServer {
 
   /// Idle connections of the port by which `origin` came. [loop]
   [[nodiscard]] IdleList& idle(const Origin& origin) { return *idle_[origin.admin ? 1 : 0]; }
+  /// The unfinished connections of that port; see net::Seat. [loop]
+  [[nodiscard]] IdleList& unfinished(const Origin& origin) { return *unfinished_[origin.admin ? 1 : 0]; }
+  [[nodiscard]] net::LoopMemory& memory() { return memory_; }
+  /// How long the idle connection of a publisher is not closed to make room. A backend cannot safely retry a request
+  /// that has crossed the closing. [loop]
+  [[nodiscard]] std::int64_t publisherGraceMs() const;
   [[nodiscard]] std::size_t size() const { return open_; }
   [[nodiscard]] const ServerSettings& settings() const { return settings_; }
   [[nodiscard]] net::EventLoop& loop() { return loop_; }
@@ -87,7 +94,9 @@ class HttpServer {
   bool accept(Listener& listener);
   void adopt(int fd, const net::Address& address, Listener& listener);
   /// Registers a connection. Returns null, and closes the socket, if the loop cannot watch it.
-  Connection* add(net::Connected socket, const Origin& origin, Connection::Waiting waiting);
+  Connection* add(net::Connected socket, const Origin& origin, net::Seat seat, Connection::Waiting waiting);
+  /// Has a connection closed, and pauses the listener until then.
+  void makeRoom(Listener& listener);
   void pause(Listener& listener, const std::string& why, bool room_comes);
   void tlsFailed(const Connection& connection, const std::string& why);
   void remove(Connection& connection);
@@ -105,6 +114,7 @@ class HttpServer {
   [[nodiscard]] std::int64_t nowMs() const;
 
   net::EventLoop& loop_;
+  net::LoopMemory& memory_;
   Handler& handler_;
   const ServerSettings settings_;
   ServerMetrics& metrics_;
@@ -114,8 +124,9 @@ class HttpServer {
   std::vector<std::unique_ptr<Connection>> connections_;  ///< by descriptor
   std::size_t open_ = 0;
   std::uint64_t generation_ = 0;
-  std::array<WaitList, 9> lists_{};
+  std::array<WaitList, 11> lists_{};
   std::array<std::unique_ptr<IdleList>, 2> idle_;  ///< of the HTTP port and of admin.port
+  std::array<std::unique_ptr<IdleList>, 2> unfinished_;
   std::vector<ConnectionId> dirty_;
   std::vector<ConnectionId> read_again_;
   std::vector<ConnectionId> answered_;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <utility>
 
 #include "net/admission.h"
 #include "net/event_loop.h"
@@ -9,13 +10,18 @@
 
 namespace sse::server {
 
-/// A connection that can wait for its next request.
+class IdleList;
+
+/// A connection that can be closed to make room for another. It is in at most one IdleList.
 class Idle {
  public:
   Idle(const Idle&) = delete;
   Idle& operator=(const Idle&) = delete;
   /// Closes the connection. Returns false instead if a request or response turns out to be in progress. [loop]
   virtual bool closeIdle() = 0;
+  /// Removes the connection from its list, if it is in one. [loop]
+  inline void unlist();
+  [[nodiscard]] bool isListed() const { return list_ != nullptr; }
 
  protected:
   Idle() = default;
@@ -26,11 +32,12 @@ class Idle {
   Idle* older_ = nullptr;
   Idle* newer_ = nullptr;
   std::int64_t since_ms_ = 0;
-  bool listed_ = false;
+  IdleList* list_ = nullptr;
 };
 
 /// The idle connections of one event loop, in the order in which they became idle. The longest idle one is closed when
-/// the node needs room for another connection. Owned by an HttpServer and used on its loop.
+/// the node needs room for another connection. Another instance holds the unfinished connections (see net::Seat). Owned
+/// by an HttpServer and used on its loop.
 class IdleList {
  public:
   IdleList(net::EventLoop& loop, net::IdleRegistry& registry, Counter& closed)
@@ -44,9 +51,9 @@ class IdleList {
 
   /// Adds the connection as the most recently idle one, or moves it there if it is already listed. [loop]
   void add(Idle& idle) {
-    remove(idle);
-    idle.listed_ = true;
-    idle.since_ms_ = std::chrono::duration_cast<Duration>(loop_.now().time_since_epoch()).count();
+    idle.unlist();
+    idle.list_ = this;
+    idle.since_ms_ = nowMs();
     idle.older_ = newest_;
     (newest_ != nullptr ? newest_->newer_ : oldest_) = &idle;
     newest_ = &idle;
@@ -54,21 +61,38 @@ class IdleList {
     report();
   }
 
-  /// Does nothing if the connection is not in the list. [loop]
+  /// Closes some of the connections that have been in the list for at least `time`. [loop]
+  void closeOlderThan(Duration time) {
+    Idle* idle = oldest_;
+    for (std::size_t tries = 0; tries < kMaxClosed && idle != nullptr; ++tries) {
+      if (nowMs() - idle->since_ms_ < time.count()) return;
+      if (std::exchange(idle, idle->newer_)->closeIdle()) closed_.add();
+    }
+  }
+
+ private:
+  friend class Idle;
+  static constexpr std::size_t kMaxClosed = 256;
+  /// Asking an unfinished connection costs system calls, and the later ones are rarely overdue.
+  static constexpr std::size_t kMaxAsked = 32;
+
+  [[nodiscard]] std::int64_t nowMs() const {
+    return std::chrono::duration_cast<Duration>(loop_.now().time_since_epoch()).count();
+  }
+
   void remove(Idle& idle) {
-    if (!idle.listed_) return;
     (idle.older_ != nullptr ? idle.older_->newer_ : oldest_) = idle.newer_;
     (idle.newer_ != nullptr ? idle.newer_->older_ : newest_) = idle.older_;
     idle.older_ = idle.newer_ = nullptr;
-    idle.listed_ = false;
+    idle.list_ = nullptr;
     --count_;
     report();
   }
 
- private:
   void closeOldest() {
     places_->asked.fetch_sub(1, std::memory_order_relaxed);
-    for (Idle* idle = oldest_; idle != nullptr;) {
+    Idle* idle = oldest_;
+    for (std::size_t asked = 0; idle != nullptr && asked < kMaxAsked; ++asked) {
       Idle* next = idle->newer_;
       if (idle->closeIdle()) {
         closed_.add();
@@ -94,5 +118,9 @@ class IdleList {
   std::size_t count_ = 0;
   std::shared_ptr<net::IdlePlaces> places_ = std::make_shared<net::IdlePlaces>();
 };
+
+void Idle::unlist() {
+  if (list_ != nullptr) list_->remove(*this);
+}
 
 }  // namespace sse::server

@@ -130,7 +130,9 @@ inline constexpr std::array kOptions = std::to_array<Option>({
     {.key = "http2.max_resets",
      .type = OptionType::Integer,
      .default_text = "512",
-     .help = "maximum number of stream resets that a client may send or cause within 10 seconds per HTTP/2 connection",
+     .help = "maximum number of streams that a client may reset right after opening them, or make the node reset, "
+             "within 10 "
+             "seconds per HTTP/2 connection",
      .min = 1,
      .max = 1000},
     {.key = "http2.max_controls",

@@ -40,9 +40,13 @@ struct ServerMetrics {
   Counter& overload_per_address = overload("limits.connections_per_address");
   Counter& accept_paused = acceptPaused("http");
   Counter& accept_paused_admin = acceptPaused("admin");
-  Counter& idle_closed = metrics.counter("sse_server_idle_closed_total",
-                                         "idle connections closed to make room for new ones, because "
-                                         "limits.connections or the file descriptor limit was reached");
+  Counter& idle_closed =
+      metrics.counter("sse_server_idle_closed_total",
+                      "idle connections closed to make room for new ones, because "
+                      "limits.connections, the file descriptor limit or the memory limit was reached");
+  Counter& unfinished_closed =
+      metrics.counter("sse_server_unfinished_closed_total",
+                      "connections without a complete request that a full node closed to accept new ones");
   Counter& requests = metrics.counter("sse_server_requests_total", "requests received");
   Counter& bad_requests =
       metrics.counter("sse_server_bad_requests_total", "requests rejected as malformed, too large or too slow");

@@ -1,1 +1,1 @@
-sse_room(setup ROOMS net channel match config base)
+sse_room(setup ROOMS net channel match config memory base)

@@ -1,1 +1,1 @@
-sse_room(stream ROOMS presence net http channel resume observe base LIBRARIES ZLIB::ZLIB)
+sse_room(stream ROOMS presence net http channel resume observe memory base LIBRARIES ZLIB::ZLIB)

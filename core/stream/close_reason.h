@@ -10,7 +10,7 @@ enum class CloseReason : std::uint8_t {
   Client,        ///< the client or its proxy closed the connection
   Unresponsive,  ///< the client did not acknowledge a LifeCheck
   Slow,          ///< events were evicted before the client had read them
-  Stalled,       ///< stream.stalled_budget
+  Stalled,       ///< it was stalled, and the node needed its memory
   Expired,       ///< its credentials expired
   Revoked,       ///< its credentials were revoked
   Ended,         ///< its runs have ended, or its response is complete
@@ -23,6 +23,7 @@ enum class CloseReason : std::uint8_t {
   Storage,     ///< older events could not be read from the event log
   NodeBehind,  ///< the event after which it resumed has not reached this node in time
   Input,       ///< the client sent more than Session::kMostIgnored bytes
+  Memory,      ///< memory::Pressure::MoveStreams
 };
 
 /// Returns the name that the user lookup reports. docs/troubleshooting.md explains each name. [any]
@@ -44,6 +45,7 @@ enum class CloseReason : std::uint8_t {
     case CloseReason::Storage: return "storage";
     case CloseReason::NodeBehind: return "node-behind";
     case CloseReason::Input: return "unexpected-input";
+    case CloseReason::Memory: return "memory";
   }
   return {};
 }

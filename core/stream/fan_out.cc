@@ -47,8 +47,7 @@ namespace {
 constexpr std::size_t kSlice = 512;  ///< writes per turn
 constexpr std::size_t kQuota = 128;  ///< sessions of one channel before the next has its turn
 constexpr std::size_t kSpareWalks = 64;
-constexpr std::size_t kMostEntries = 512;      ///< of one walk, as a gathered write has IOV_MAX parts at most
-constexpr std::size_t kMostHeld = 64UL << 20;  ///< bytes of the entries of all walks before those that wait let go
+constexpr std::size_t kMostEntries = 512;  ///< of one walk, as a gathered write has IOV_MAX parts at most
 
 }  // namespace
 
@@ -153,13 +152,20 @@ FanOut::Walk& FanOut::walkFor(Readers& readers, const channel::Fresh& fresh) {
   if (waiting != waiting_.end()) {
     Walk& walk = *waiting->second;
     // What waits here is beside history.budget: sessions read it from the journal then, or are told what is gone.
-    walk.cut = walk.cut || held_ > kMostHeld;
+    walk.cut = walk.cut || held_ > maxHeld();
     if (walk.cut || walk.entries.size() + fresh.end - fresh.begin <= kMostEntries) return walk;
   }
   auto& walk = *walks_.emplace_back(blank());
   walk.readers = &readers;
   walk.first = fresh.first;
   return walk;
+}
+
+/// The loops mostly hold the same entries, so each may hold the whole amount unless memory is short.
+std::size_t FanOut::maxHeld() const {
+  auto& budget = owner_.memory_.budget;
+  const std::size_t bytes = budget.buffers().limit() / 2;
+  return budget.pressure() == memory::Pressure::None ? bytes : bytes / budget.loops();
 }
 
 void FanOut::add(Walk& walk, channel::EntryRef entry) {
@@ -285,7 +291,7 @@ Frames& FanOut::framesFor(Walk& walk, const Session& session) {
 }
 
 void FanOut::write(Walk& walk, const Frames& frames, Session& session) {
-  const ssize_t sent = session.send(frames.parts);
+  const ssize_t sent = session.send(owner_.memory_.sockets, frames.parts);
   ++walk.writes;
   walk.bytes += frames.bytes;
   if (sent == static_cast<ssize_t>(frames.bytes)) [[likely]] {

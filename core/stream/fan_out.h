@@ -79,6 +79,8 @@ class FanOut {
   void begin(const channel::Fresh& fresh);
   void wakeValueReaders(const channel::Log* log);
   Walk& walkFor(Readers& readers, const channel::Fresh& fresh);
+  /// Bytes of the entries of all walks before those that wait let go.
+  [[nodiscard]] std::size_t maxHeld() const;
   void add(Walk& walk, channel::EntryRef entry);
   void letGo(Walk& walk);
   void noteWaiting();

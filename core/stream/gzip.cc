@@ -165,9 +165,10 @@ struct Packer::Forms {
   std::array<Packed, 2> packed;  ///< the uncompressed form at index 0, the compressed form at index 1
 };
 
-Packer::Packer(std::string_view examples, Tag tag, std::uint32_t min_readers, Metrics& metrics)
+Packer::Packer(std::string_view examples, Tag tag, std::uint32_t min_readers, Metrics& metrics, std::size_t max_kept)
     : comment_(commentOf(examples, tag)),
       min_readers_(min_readers),
+      max_kept_(std::min(max_kept, kMaxKept)),
       compressed_(
           metrics.counter("sse_stream_packed_total", "events encoded for gzip streams", {{"as", "compressed"}})),
       stored_(metrics.counter("sse_stream_packed_total", "events encoded for gzip streams", {{"as", "stored"}})) {
@@ -186,7 +187,7 @@ std::shared_ptr<Packer::Forms> Packer::formsOf(const channel::EntryRef& entry, b
   auto forms = found->second = std::make_shared<Forms>();
   forms->entry = entry;
   order_.push_back(key);
-  for (bytes_ += weight(entry); bytes_ > kMaxKept && order_.size() > 1; order_.pop_front()) {
+  for (bytes_ += weight(entry); bytes_ > max_kept_ && order_.size() > 1; order_.pop_front()) {
     bytes_ -= weight(kept_.extract(order_.front()).mapped()->entry);
   }
   return forms;

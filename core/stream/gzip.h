@@ -51,12 +51,13 @@ Result<std::string> readDictionary(const std::string& path);
 /// loops; a configuration reload creates a new one. [any]
 class Packer {
  public:
-  /// The cache's size limit in bytes, for the events and their encoded forms together.
+  /// The cache's largest size in bytes, for the events and their encoded forms together.
   static constexpr std::size_t kMaxKept = 32UL << 20;
 
   /// An event is compressed if it has at least `min_readers` recipients. `examples` is the result of readDictionary,
   /// and `tag` is the epoch in this node's event IDs.
-  Packer(std::string_view examples, Tag tag, std::uint32_t min_readers, Metrics& metrics);
+  Packer(std::string_view examples, Tag tag, std::uint32_t min_readers, Metrics& metrics,
+         std::size_t max_kept = kMaxKept);
 
   /// Encodes the entry's SSE text. `plain` selects the variant for clients that must not receive empty SSE blocks (see
   /// client_kind.h). With too few `readers`, the text is framed without compression, unless a compressed form is
@@ -73,6 +74,7 @@ class Packer {
 
   const std::string comment_;  ///< the dictionary as an SSE comment, or empty if there is none
   const std::uint32_t min_readers_;
+  const std::size_t max_kept_;
   Packed dictionary_;
   Counter& compressed_;
   Counter& stored_;

@@ -30,6 +30,7 @@ constexpr std::size_t kLargeChunkShare = 8;  ///< as a divisor
 constexpr std::size_t kMaxUnsent = 4 << 10;
 /// An event of this size is sent from the shared entry, even if the stream has its own comments before it.
 constexpr std::size_t kMinSharedEvent = 8 << 10;
+constexpr Duration kParkedTime{50};
 
 /// Appends `block` with its first line, the id, moved to the end of its event.
 void appendWithIdLast(std::string& out, std::string_view block) {
@@ -86,7 +87,7 @@ std::string idBlock(const Session& session, const std::string& id) {
 
 Pump::Pump(Streamer& owner)
     : owner_(owner),
-      stalls_(owner.metrics_.stalled_bytes),
+      stalls_(owner.metrics_.stalled_bytes, owner.memory_.buffers, [](Session& session) { session.onStalled(); }),
       searches_(owner.loop_, owner.journal_.values(), [this](SearchQueue::Stream stream) {
         if (Session* session = owner_.find(stream.slot, stream.generation)) run(*session);
       }) {}
@@ -104,7 +105,8 @@ void Pump::run(Session& session, const channel::OlderEvents::Page* older) {
   gzip_ = owner_.own_lines_.stateOf(session);
   holes_.clear();
   end_.reset();
-  wrote_ = false;
+  parks_ = false;
+  written_ = 0;
   gaps_ = 0;
   answer_ = {};
   collect(session);
@@ -125,13 +127,39 @@ void Pump::chargeStall(Session& session) {
   if (!extra.tap && !extra.hasOwnFrames()) return;
   if (!session.blocked() && !(extra.stall && isHalfWritten(session))) return extra.stall.reset();
   if (!extra.stall) extra.stall = std::make_unique<StallBudget::Claim>(stalls_, session);
-  if (wrote_) extra.stall->noteProgress();
   ValueReader* values = valuesOf(session);
-  extra.stall->set({extra.pending.capacity(), extra.partial, values != nullptr ? values->heldEntries() : nullptr});
-  while (Session* stalled = stalls_.nextToClose(owner_.settings_.stalled_budget)) {
-    owner_.metrics_.stalled_closed.add();
-    owner_.close(*stalled, CloseReason::Stalled);
+  const std::size_t own_budget = owner_.settings_.stalled_budget;
+  extra.stall->set({extra.pending.capacity(), extra.partial, values != nullptr ? values->heldEntries() : nullptr},
+                   own_budget == 0);
+  if (written_ > 0) extra.stall->noteProgress(written_);
+  if (own_budget == 0) return;
+  while (Session* stalled = stalls_.nextToClose(own_budget)) stalled->onStalled();
+}
+
+std::size_t Pump::stalledLimit() const {
+  auto& budget = owner_.memory_.budget;
+  const std::size_t own_budget = owner_.settings_.stalled_budget;
+  return own_budget != 0 ? own_budget : budget.buffers().limit() / budget.loops();
+}
+
+bool Pump::mustWaitForBuffers(Session& session, std::size_t first) {
+  const auto& buffers = owner_.memory_.budget.buffers();
+  // A page of the event log would have to be read again.
+  if (older_ != nullptr || entries_.size() == first || !buffers.isShort()) return false;
+  if (entries_[first]->footprint() <= buffers.responseSize()) return false;
+  entries_.resize(first);
+  answer_ = {session.cursor(), false, true};
+  parks_ = true;
+  if (parked_.empty()) {
+    // Another stream may have the slot by then. It finds nothing to send.
+    parked_timer_ = owner_.loop_.after(kParkedTime, [this] {
+      for (const std::uint32_t slot : std::exchange(parked_, {})) {
+        if (Session* waiting = owner_.slots_[slot]) owner_.pumpSoon(*waiting);
+      }
+    });
   }
+  parked_.insert(session.slot());
+  return true;
 }
 
 void Pump::collect(Session& session) {
@@ -158,7 +186,7 @@ void Pump::collectValues(Session& session, ValueReader& values) {
   answer_.more = mustWait(session, values);
   if (answer_.more) return;
   logs_ = session.logs(std::move(logs_));
-  const bool has_room = stalls_.privateBytes() < owner_.settings_.stalled_budget / kLargeChunkShare;
+  const bool has_room = stalls_.privateBytes() < stalledLimit() / kLargeChunkShare;
   const auto chunk = values.read(logs_, has_room ? kLargeChunk : kSmallChunk);
   answer_.more = chunk.more;
   if (values.isUntracked()) untracked_.insert(session.slot());
@@ -201,8 +229,11 @@ void Pump::collectEntries(Session& session) {
   } else {
     query.opened = 0;
   }
+  const bool copies = tapOf(session) != nullptr;
+  if (copies) query.max_bytes = std::min(query.max_bytes, owner_.memory_.budget.buffers().responseSize());
   const std::size_t first = entries_.size();
   if (read(session, query)) {
+    if (copies && mustWaitForBuffers(session, first)) return;
     if (answer_.truncated_run || older_ != nullptr) addGapsForTruncatedRuns(session, query);
     for (const auto& entry : std::span(entries_).subspan(first)) {
       if (entry->discontinuous()) addGapsForDiscontinuity(session, query, *entry);
@@ -282,9 +313,11 @@ void Pump::readPage(Session& session, const channel::Query& query) {
   const auto before = std::max(told, session.cursor());
   const bool lost = older_->lost > before;
   std::map<std::string_view, std::uint64_t> forgotten;  // by channel, the last such mark
+  const std::size_t max_bytes = tapOf(session) != nullptr ? owner_.memory_.budget.buffers().responseSize() : SIZE_MAX;
+  std::size_t bytes = 0;
   for (const auto& entry : withDroppedEnds(*older_, query, owner_.journal_.runs())) {
     if (entry->position() <= session.cursor()) continue;
-    if (entries_.size() == kMaxParts) {
+    if (entries_.size() == kMaxParts || bytes >= max_bytes) {
       answer_.upto = entries_.back()->position();
       break;
     }
@@ -296,6 +329,7 @@ void Pump::readPage(Session& session, const channel::Query& query) {
     }
     if (older != channel::Runs::Older::Shown) continue;
     entries_.push_back(entry);
+    bytes += entry->footprint();
     if (entry->kind() != EventKind::DeleteChannel || entry->position() <= before) continue;
     if (!lost) tellGone(session, entry->channel(), entry->position());
     told = std::max(told, entry->position());
@@ -577,7 +611,7 @@ std::string_view Pump::framed(const Session& session, std::string_view block) {
 ssize_t Pump::write(Session& session) {
   if (session.outlet() == nullptr) {
     owner_.metrics_.writes.add();
-    return session.send(iov_);
+    return session.send(owner_.memory_.sockets, iov_);
   }
   pieces_.clear();
   for (std::size_t i = 0; i < iov_.size(); ++i) {
@@ -597,8 +631,8 @@ bool Pump::send(Session& session) {
   const auto done = static_cast<std::size_t>(std::max<ssize_t>(sent, 0));
   owner_.metrics_.bytes.add(done);
   const std::size_t delivered = sentUpTo(session, done);
-  wrote_ = done > 0;
-  if (wrote_) session.wrote(owner_.seconds_, delivered > 0);
+  written_ = done;
+  if (done > 0) session.wrote(owner_.seconds_, delivered > 0);
   if (done == whole) return true;
   session.socketFull();
   return false;
@@ -662,7 +696,7 @@ void Pump::finish(Session& session) {
   const bool over = answer_.over || (tap != nullptr && tap->isOver(session.cursor(), !answer_.more));
   if (over) return owner_.close(session, CloseReason::Ended);
   session.reach(answer_.upto, answer_.more);
-  const bool waits = session.extra() != nullptr && session.extra()->awaits_older;
+  const bool waits = parks_ || (session.extra() != nullptr && session.extra()->awaits_older);
   if (answer_.more && !waits) runAgain(session);
   if (session.extra() == nullptr) return;
   if (session.extra()->owes_position && session.cursor() >= session.extra()->placedUntil()) {

@@ -52,6 +52,9 @@ class Pump {
   void collectValues(Session& session, ValueReader& values);
   [[nodiscard]] bool mustWait(Session& session, const ValueReader& values) const;
   void addRendered(const Session& session, std::string_view bytes);
+  /// Returns true, and parks the stream, if its tap would copy a large event while the buffer budget is short.
+  [[nodiscard]] bool mustWaitForBuffers(Session& session, std::size_t first);
+  [[nodiscard]] std::size_t stalledLimit() const;
   bool read(Session& session, channel::Query& query);
   void readPage(Session& session, const channel::Query& query);
   bool askOlder(Session& session, const channel::Query& query);
@@ -92,6 +95,8 @@ class Pump {
   SearchQueue searches_;
   NamedFrames named_frames_;
   std::unordered_set<std::uint32_t> untracked_;  ///< slots of the streams for `wakeUntracked`
+  std::unordered_set<std::uint32_t> parked_;     ///< slots of the streams that wait for the buffer budget
+  Registration parked_timer_;
   std::vector<channel::EntryRef> entries_;
   std::vector<channel::Log*> logs_;
   std::vector<iovec> iov_;
@@ -105,7 +110,8 @@ class Pump {
   const channel::OlderEvents::Page* older_ = nullptr;  ///< of this round
   std::size_t gaps_ = 0;                               ///< of the session's, how many were collected
   bool skips_duplicates_ = false;                      ///< as Session::skipsDuplicates
-  bool wrote_ = false;                                 ///< the socket has accepted bytes in this round
+  bool parks_ = false;                                 ///< the stream waits for the buffer budget after this round
+  std::size_t written_ = 0;                            ///< bytes that the socket has accepted in this round
   std::optional<CloseReason> end_;                     ///< the stream ends behind what was collected
 };
 

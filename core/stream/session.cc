@@ -83,7 +83,12 @@ void Session::onReady(std::uint32_t ready) {
   }
 }
 
-/// Reads to the end of what there is, or to where it is too much; why the stream is to be closed.
+void Session::onStalled() {
+  if (closed()) return;
+  owner_.metrics_.stalled_closed.add();
+  owner_.close(*this, CloseReason::Stalled);
+}
+
 std::string Session::client() const {
   if (hasOwnClient(*this)) return extra_->client;
   return owner_.generatedClient(slot_, generation_);

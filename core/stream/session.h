@@ -16,6 +16,7 @@
 #include "net/connected.h"
 #include "net/event_loop.h"
 #include "net/outlet.h"
+#include "net/socket_memory.h"
 #include "resume/planner.h"
 #include "sse/channel_set.h"
 #include "sse/presence.h"
@@ -130,6 +131,7 @@ class alignas(64) Session final : public net::Pollable {
   Session(Streamer& owner, Parts parts);
 
   void onReady(std::uint32_t ready) override;
+  void onStalled() override;
 
   [[nodiscard]] int fd() const { return socket_.fd.get(); }
   [[nodiscard]] net::Outlet* outlet() const { return outlet_; }
@@ -170,8 +172,9 @@ class alignas(64) Session final : public net::Pollable {
 
   // Writing. `now_s` is the loop's clock in seconds.
 
-  /// As `Connected::send`, for a session without an outlet.
-  ssize_t send(std::span<const iovec> parts) { return socket_.send(parts); }
+  /// As `SocketMemory::send`, for a session without an outlet.
+  ssize_t send(net::SocketMemory& sockets, std::span<const iovec> parts) { return sockets.send(socket_, parts); }
+  void noteClosing(net::SocketMemory& sockets) { sockets.noteClosing(socket_); }
   /// Everything up to `position` is out, or is not for this client.
   void moveTo(std::uint64_t position) { cursor_ = std::max(cursor_, position); }
   /// Bytes are out; with `data`, an event among them, so that the client has a fresh id.

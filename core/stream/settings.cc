@@ -22,8 +22,7 @@ StreamSettings StreamSettings::from(const Settings& settings, std::int64_t histo
   out.drain_window_ms = milliseconds(settings, "drain.window");
   out.drain_retry_ms = milliseconds(settings, "drain.retry");
   out.max_channels = static_cast<std::size_t>(settings.integer("stream.max_channels"));
-  out.stalled_budget = settings.size("stream.stalled_budget");
-  out.lookup_budget = settings.size("stream.lookup_budget");
+  if (settings.has("stream.stalled_budget")) out.stalled_budget = settings.size("stream.stalled_budget");
   out.expiry_warning_ms = milliseconds(settings, "auth.expiry_warning");
   out.position_s = static_cast<std::uint32_t>(std::clamp<std::int64_t>(history_age_ms / 2000, 30, 300));
   out.gzip = settings.string("stream.compression") == "gzip";

@@ -21,8 +21,8 @@ struct StreamSettings {
   std::int64_t drain_window_ms = 5'000;
   std::int64_t drain_retry_ms = 1'000;
   std::size_t max_channels = 255;
-  std::size_t stalled_budget = 128UL << 20;  ///< bytes per loop; see StallBudget
-  std::size_t lookup_budget = 4UL << 20;     ///< bytes per loop; see Recorder
+  std::size_t stalled_budget = 0;         ///< bytes per loop; 0: they share the node's buffer budget. See StallBudget
+  std::size_t lookup_budget = 4UL << 20;  ///< bytes per loop; see Recorder
   std::uint64_t clients_per_channel = 0;
   std::uint64_t streams_per_identity = 0;
   std::uint64_t streams_per_client = 16;
@@ -61,7 +61,8 @@ struct StreamMetrics {
   Gauge& stalled_bytes =
       metrics.gauge("sse_stream_stalled_bytes", "memory held by stalled subscribers, on all event loops together");
   Counter& stalled_closed =
-      metrics.counter("sse_stream_stalled_closed_total", "streams closed because stream.stalled_budget was reached");
+      metrics.counter("sse_stream_stalled_closed_total",
+                      "stalled streams closed because of the buffer budget, stream.stalled_budget or the memory limit");
   Histogram& delivery =
       metrics.histogram("sse_stream_delivery_seconds",
                         "time from an event entering this node's journal until it is written to a subscriber's socket");

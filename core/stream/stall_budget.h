@@ -1,22 +1,24 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <list>
 #include <memory>
 #include <unordered_map>
 #include <vector>
 
 #include "channel/entry.h"
+#include "memory/buffer_list.h"
 #include "sse/metrics.h"
 
 namespace sse::stream {
 
 class Session;
 
-/// Accounts for the memory that stalled streams keep alive, so that it can be limited by `stream.stalled_budget`. A
-/// stream is stalled while its socket is full. Only streams whose output is encoded individually are tracked. A journal
-/// entry counts once, however many streams hold it, and whether or not the journal still has it. Owned by the Pump, and
-/// must outlive its Claim objects. [loop]
+/// Accounts for the memory that stalled streams keep alive. It is a part of the node's buffer budget, unless the
+/// operator has set `stream.stalled_budget`. A stream is stalled while its socket is full. Only streams whose output is
+/// encoded individually are tracked. A journal entry counts once, however many streams hold it, and whether or not the
+/// journal still has it. Owned by the Pump, and must outlive its Claim objects. [loop]
 class StallBudget {
  public:
   using Entries = std::vector<channel::EntryRef>;
@@ -36,17 +38,21 @@ class StallBudget {
     Claim(const Claim&) = delete;
     Claim& operator=(const Claim&) = delete;
 
-    void set(Usage usage);
-    /// Records that the client has just accepted some bytes.
-    void noteProgress() { budget_.order_.splice(budget_.order_.end(), budget_.order_, place_); }
+    /// With `is_in_node_budget`, the loop's memory::BufferList may close the stream later.
+    void set(Usage usage, bool is_in_node_budget);
+    /// Records that the client has just accepted `bytes`.
+    void noteProgress(std::size_t bytes);
 
    private:
     StallBudget& budget_;
     std::list<Session*>::iterator place_;
     Usage usage_;
+    std::unique_ptr<memory::Buffer> buffer_;  ///< null unless it is in the node's budget
   };
 
-  explicit StallBudget(Gauge& gauge) : gauge_(gauge) {}
+  /// `close` must close the stream.
+  StallBudget(Gauge& gauge, memory::BufferList& buffers, std::function<void(Session&)> close)
+      : gauge_(gauge), buffers_(buffers), close_(std::move(close)) {}
 
   /// Returns the bytes that no two streams share.
   [[nodiscard]] std::size_t privateBytes() const { return private_bytes_; }
@@ -64,10 +70,13 @@ class StallBudget {
   void remove(const Entries& entries);
 
   Gauge& gauge_;
+  memory::BufferList& buffers_;
+  const std::function<void(Session&)> close_;
   std::list<Session*> order_;  ///< the stalled streams; the one longest without progress comes first
   std::unordered_map<const channel::Entry*, std::size_t> holders_;
   std::size_t private_bytes_ = 0;
   std::size_t entry_bytes_ = 0;
+  std::size_t charged_entry_bytes_ = 0;  ///< what `buffers_` has been charged for the entries
 };
 
 }  // namespace sse::stream

@@ -133,9 +133,11 @@ constexpr std::int64_t kLongestWaitMs = 60'000;  ///< for an event that a client
 
 }  // namespace
 
-Streamer::Streamer(net::EventLoop& loop, unsigned number, channel::Journal& journal, ClientRegistry& clients,
-                   const StreamSettings& settings, StreamMetrics& metrics, presence::Presence* presence)
+Streamer::Streamer(net::EventLoop& loop, net::LoopMemory& memory, unsigned number, channel::Journal& journal,
+                   ClientRegistry& clients, const StreamSettings& settings, StreamMetrics& metrics,
+                   presence::Presence* presence)
     : loop_(loop),
+      memory_(memory),
       number_(number),
       journal_(journal),
       clients_(clients),
@@ -373,6 +375,7 @@ void Streamer::end(Session& session, CloseReason reason) {
     session.outlet()->leave();
   } else if (session.fd() >= 0) {
     loop_.remove(session.fd());
+    session.noteClosing(memory_.sockets);
   }
   loop_.bury(std::shared_ptr<Session>(&session));
 }
@@ -494,6 +497,18 @@ void Streamer::sayPosition(Session& session) {
 void Streamer::drain(std::function<void(std::uint64_t)> ending, std::function<void()> done) {
   drain_ = {std::move(ending), std::move(done), live_, loop_.now() + Duration(settings_.drain_window_ms)};
   drainTick();
+}
+
+/// Polls and other responses end by themselves.
+void Streamer::shed(std::size_t percent) {
+  std::size_t left = (live_ * percent + 99) / 100;
+  for (std::size_t slot = slots_.size(); slot > 0 && left > 0; --slot) {
+    Session* session = slots_[slot - 1];
+    if (session == nullptr || (tapOf(*session) != nullptr && tapOf(*session)->isResponse())) continue;
+    memory_.budget.limited().streams_moved.add();
+    close(*session, CloseReason::Memory);
+    --left;
+  }
 }
 
 /// As many streams are left open as time is left in the window.

@@ -16,6 +16,7 @@
 #include "channel/older_events.h"
 #include "net/connected.h"
 #include "net/event_loop.h"
+#include "net/loop_memory.h"
 #include "net/peer_probe.h"
 #include "presence/presence.h"
 #include "sse/loop.h"
@@ -104,8 +105,9 @@ struct Joined {
 /// journal.
 class Streamer {
  public:
-  Streamer(net::EventLoop& loop, unsigned number, channel::Journal& journal, ClientRegistry& clients,
-           const StreamSettings& settings, StreamMetrics& metrics, presence::Presence* presence = nullptr);
+  Streamer(net::EventLoop& loop, net::LoopMemory& memory, unsigned number, channel::Journal& journal,
+           ClientRegistry& clients, const StreamSettings& settings, StreamMetrics& metrics,
+           presence::Presence* presence = nullptr);
   ~Streamer();
   Streamer(const Streamer&) = delete;
   Streamer& operator=(const Streamer&) = delete;
@@ -127,6 +129,8 @@ class Streamer {
   /// Closes all streams evenly over the window, each with a `retry:` of its own; then calls `done`. Calls `ending` with
   /// each position at which streams are told to resume, before they are told. [loop]
   void drain(std::function<void(std::uint64_t position)> ending, std::function<void()> done);
+  /// Closes `percent` of the streams, so that their clients resume on a node with more memory. [loop]
+  void shed(std::size_t percent);
   /// At the end of a turn: takes what is new and delivers a slice of it; true when there is more to do. [loop]
   bool turn();
 
@@ -205,6 +209,7 @@ class Streamer {
   [[nodiscard]] std::uint32_t nowSeconds() const { return static_cast<std::uint32_t>(nowUs() / 1'000'000); }
 
   net::EventLoop& loop_;
+  net::LoopMemory& memory_;
   const unsigned number_;
   channel::Journal& journal_;
   ClientRegistry& clients_;

@@ -34,6 +34,8 @@ class Tap {
   /// Returns true if the stream is an ordinary response body, to which the node adds no lines. Such a body is
   /// terminated cleanly only if `isWhole` returns true.
   [[nodiscard]] virtual bool isBare() const { return false; }
+  /// Returns true if the stream produces one response, as a poll does, instead of staying open.
+  [[nodiscard]] virtual bool isResponse() const { return isBare(); }
   /// Returns true once `render` has returned the last bytes of the response body. Applies only if `isBare` is true.
   [[nodiscard]] virtual bool isWhole() const { return false; }
   /// Returns this tap as a ValueReader if the stream reads current values, or null if it reads events, as most do.

@@ -102,6 +102,8 @@ std::string statusJson(const StatusFacts& facts) {
                            {"warnings", warningsJson(facts.warnings)},
                            {"delays", delaysJson(facts.delays)},
                            {"totals", {{"published", facts.published}, {"delivered", facts.delivered}}}};
+  status["memory"] = {
+      {"used_bytes", facts.memory.used}, {"limit_bytes", facts.memory.limit}, {"pressure", facts.memory.pressure}};
   if (facts.log) status["log"] = {{"tag", std::string(text(facts.log->origin))}, {"newest", facts.log->number}};
   if (!facts.reloaded.empty()) status["node"]["reloaded"] = facts.reloaded;
   if (!facts.not_ready.empty()) status["node"]["not_ready"] = facts.not_ready;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -38,6 +39,13 @@ struct Delays {
   std::optional<std::int64_t> queued_reads = {};
 };
 
+/// The node's memory, in bytes.
+struct MemoryUsage {
+  std::size_t used = 0;
+  std::size_t limit = 0;
+  int pressure = 0;  ///< see memory::Pressure
+};
+
 /// The facts of `GET /status` besides its channels.
 struct StatusFacts {
   const NodeInfo* info = nullptr;
@@ -51,6 +59,7 @@ struct StatusFacts {
   std::uint64_t delivered = 0;
   std::optional<Identity> log;  ///< the newest event of a log that the transport keeps; none: it keeps none
   Delays delays;
+  MemoryUsage memory;
 };
 
 /// The status document without its channels, as JSON text. [any]

@@ -89,7 +89,7 @@ struct ChangeHandler::Task {
   std::unique_ptr<EditFilter> filter = {};  ///< null if the node has no filters
 };
 
-ChangeHandler::ChangeHandler(const Parts& parts) : parts_(parts) { bodies_->set({SIZE_MAX, kMaxWaiting}); }
+ChangeHandler::ChangeHandler(const Parts& parts) : parts_(parts) {}
 
 void respond(server::Exchange& connection, const Reply& reply, bool filtered) {
   std::vector<http::Header> headers;
@@ -190,8 +190,8 @@ bool ChangeHandler::isPrivate(const Request& request, const Decision& decision, 
 bool ChangeHandler::holdBody(const Request& request, Task& task) const {
   constexpr std::size_t kBesideBody = 1 << 10;
   if (task.body || request.body.empty() || !parts_.appender.shared().hasLog()) return true;
-  task.bodies = bodies_;
-  task.body = bodies_->enter(parts_.publishes.nameOf(request, task.decision));
+  task.bodies = parts_.node.edit_quota;
+  task.body = task.bodies->enter(parts_.publishes.nameOf(request, task.decision));
   return task.body->resize(request.body.size() + kBesideBody);
 }
 
@@ -305,6 +305,7 @@ ChangeHandler::Step ChangeHandler::edit(const Request& request, const Shared& ta
       return edit.then(accepted.error());
     }
   }
+  request.connection.admitPublisher();
   if (!parts_.appender.isImmediate(publish::Source::Edit)) {
     awaitEdit(request, task, std::move(change), std::move(edit), *std::move(entry));
     return {};
@@ -329,8 +330,8 @@ Result<void> ChangeHandler::checkHeadroom(const Request& request, const Task& ta
     return {};
   }
   auto& counters = *parts_.node.counters;
-  (is_full ? counters.limited_values : counters.limited_state).add();
-  if (!is_full) return Error{Code::Unavailable, publish::kNoHeadroom};
+  if (!is_full) return publish::rejectNewRun(state.headroom, counters);
+  counters.limited_values.add();
   return Error{Code::LimitReached,
                "channel: the limit for state stored with this channel, such as producers, is reached"};
 }

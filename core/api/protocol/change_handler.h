@@ -51,8 +51,6 @@ class ChangeHandler {
   static constexpr Duration kLongestTry{10'000};
   /// Number of steps after which a request yields to the loop's other work.
   static constexpr int kSlice = 64;
-  /// Maximum total size in bytes of the request bodies waiting for the event log. One publisher may use half.
-  static constexpr std::size_t kMaxWaiting = 128 << 20;
 
  private:
   struct Task;
@@ -85,7 +83,6 @@ class ChangeHandler {
   [[nodiscard]] bool isPrivate(const Request& request, const Decision& decision, const std::string& channel) const;
 
   const Parts parts_;
-  const std::shared_ptr<access::WriterQuota> bodies_ = std::make_shared<access::WriterQuota>();
   /// For each channel with an Edit in flight to the event log, the callbacks (see `later`) of the waiting requests.
   std::map<std::string, std::list<std::function<void(bool)>>, std::less<>> busy_;
   std::map<const Task*, Registration> paused_;

@@ -175,6 +175,9 @@ void GrowHandler::start(const Request& request, const Decision& publisher) {
   if (node.state.load(std::memory_order_acquire) >= publish::NodeState::Closing) {
     return parts_.errors.retryLater(request, 503, "node: draining; send the request to another node", "1");
   }
+  if (!request.connection.admitPublisher()) {
+    return parts_.errors.retryLater(request, 503, "connections: the node is too full for another upload; retry later");
+  }
   if (node.journal->values() != nullptr && parts_.appender.checkLatest(request.channel)) {
     return parts_.errors.problem(
         request, 400, "latest: a channel that keeps a current value cannot have a run; publish its value with POST");

@@ -98,6 +98,7 @@ inline bool Publisher::waitsBriefly(const channel::Entry& entry, bool requested)
 
 void Publisher::add(channel::EntryRef entry, server::Exchange& connection, Remarks remarks, std::int64_t deadline_ms,
                     bool wants_brief_wait) {
+  connection.admitPublisher();
   const bool waits_briefly = waitsBriefly(*entry, wants_brief_wait);
   enqueue(submissions_, std::move(entry), connection.receivedAt(), deadline_ms);
   // Every publish passes here, and building the waiter in place avoids moving and destroying a temporary.
@@ -111,6 +112,7 @@ void Publisher::add(channel::EntryRef entry, server::Exchange& connection, Remar
 
 void Publisher::add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch,
                     std::size_t line) {
+  connection.admitPublisher();
   const bool waits_briefly = waitsBriefly(*entry, batch->waits_briefly);
   batch->waits_briefly = waits_briefly;
   enqueue(submissions_, std::move(entry), connection.receivedAt(), batch->deadline_ms);
@@ -130,12 +132,15 @@ bool Publisher::addBatch(std::vector<channel::EntryRef> lines, server::Exchange&
     }
     return true;
   }
-  if (waiting_bytes_ >= kMostWaiting) return false;
+  if (parts_.buffers.used(memory::Use::Batch) >= parts_.buffers.size() / 2) return false;
+  connection.admitPublisher();
+  std::size_t bytes = waiting_.bytes();
   for (const auto& line : lines) {
     if (!line) continue;
-    waiting_bytes_ += line->footprint();
+    bytes += line->footprint();
     batch->waits_briefly = waitsBriefly(*line, batch->waits_briefly);
   }
+  waiting_.set(bytes);
   flush();
   const Waiter first{connection.hold(), connection.framing(), std::move(batch), 0, {}, true};
   large_.push_back(std::make_shared<LargeBatch>(LargeBatch{std::move(lines), first, connection.receivedAt()}));
@@ -166,13 +171,15 @@ void Publisher::appendPart(const std::shared_ptr<LargeBatch>& batch) {
   publish::Submissions some;
   std::vector<Waiter> waiters;
   auto& line = batch->next.line;
+  std::size_t bytes = waiting_.bytes();
   for (std::size_t channels = 0; line < batch->lines.size() && channels < most; ++line) {
     if (!batch->lines[line]) continue;
     channels += channelsOfLine(batch->lines[line]);
-    waiting_bytes_ -= batch->lines[line]->footprint();
+    bytes -= batch->lines[line]->footprint();
     enqueue(some, std::move(batch->lines[line]), batch->received, batch->next.batch->deadline_ms);
     waiters.push_back(batch->next);
   }
+  waiting_.set(bytes);
   if (some.empty()) return;
   const bool has_more = line < batch->lines.size();
   if (has_more && !has_log) large_.push_back(batch);

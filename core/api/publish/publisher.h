@@ -11,6 +11,7 @@
 #include "api/refusals.h"
 #include "channel/expiry.h"
 #include "channel/version_vector.h"
+#include "memory/buffer_budget.h"
 #include "net/pause_detector.h"
 #include "publish/appender.h"
 #include "server/http_server.h"
@@ -71,8 +72,8 @@ class Publisher {
     Refusals& refusals;
     Logger& logger;
     const net::PauseDetector& pauses;
+    memory::BufferBudget& buffers;
   };
-  static constexpr std::size_t kMostWaiting = 64 << 20;
 
   explicit Publisher(const Parts& parts) : parts_(parts) {}
   /// Before the first request. [loop]
@@ -84,8 +85,8 @@ class Publisher {
   /// Line `line` of a batch. [loop]
   void add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch, std::size_t line);
   /// The lines of `POST /publish`, null where one is refused. Lines that would hold the node for long go in slices
-  /// over several turns, so other events may come between them. False, and nothing is added: kMostWaiting bytes of such
-  /// lines wait already. [loop]
+  /// over several turns, so other events may come between them. False, and nothing is added: such lines
+  /// already use half of the node's buffer budget. [loop]
   [[nodiscard]] bool addBatch(std::vector<channel::EntryRef> lines, server::Exchange& connection,
                               std::shared_ptr<BatchReply> batch);
   /// Appends what was added and answers. [loop]
@@ -131,7 +132,8 @@ class Publisher {
   publish::Submissions submissions_;
   std::vector<Waiter> waiters_;
   std::deque<std::shared_ptr<LargeBatch>> large_;
-  std::size_t waiting_bytes_ = 0;  ///< of the lines of large batches that are not appended yet
+  memory::Charge waiting_{parts_.buffers,
+                          memory::Use::Batch};  ///< for the lines of large batches that are not appended yet
   Registration timer_;
 };
 

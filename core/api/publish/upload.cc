@@ -1,5 +1,6 @@
 #include "api/publish/upload.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -48,7 +49,12 @@ bool Upload::mayBegin() {
 }
 
 bool Upload::mayHold(std::size_t bytes) {
-  if (place_ == nullptr || place_->resize(bytes)) return true;
+  if (place_ == nullptr) return true;
+  const bool needs_room = bytes > std::max(line_.bytes(), memory::Buffer::kSmallBody);
+  if ((!needs_room || parts_.node.memory->buffers().acceptsWork()) && place_->resize(bytes)) {
+    line_.set(bytes);
+    return true;
+  }
   parts_.node.counters->limited_lines.add();
   return false;
 }
@@ -66,6 +72,7 @@ bool Upload::takeFromRates(std::string_view channel) {
 
 void Upload::reply(const publish::Writer::Reply& reply) {
   place_.reset();
+  line_.set(0);
   auto* connection = parts_.server.find(connection_);
   if (connection == nullptr) return;
   if (reply.refusal) return refuse(*connection, reply);

@@ -67,6 +67,7 @@ class Upload final : public server::BodyReader, public publish::Writer::Client {
   const std::string channel_;
   const std::string rate_name_;
   std::unique_ptr<access::WriterQuota::Place> place_;
+  memory::Charge line_{parts_.node.memory->buffers(), memory::Use::Waiting};  ///< for a long, unfinished line
   const std::unique_ptr<UserCharge> charge_;
   std::optional<std::uint64_t> charged_offset_;  ///< of the event that `charge_` is for
   publish::Writer* writer_ = nullptr;

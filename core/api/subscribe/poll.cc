@@ -1,5 +1,6 @@
 #include "api/subscribe/poll.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "api/admin/page_maker.h"
@@ -148,6 +149,12 @@ std::size_t Poll::send(std::span<const net::Piece> pieces, const net::Keeper& /*
 std::optional<std::string> Poll::render(std::span<const channel::EntryRef> entries, bool current) {
   awaits_page_ = !current && entries.empty();
   return collect(entries, current);
+}
+
+bool Poll::hasEnough(std::size_t bytes, bool current) {
+  collected_.set(bytes);
+  if (bytes >= std::min(kMaxBytes, parts_.waiting.buffers().responseSize())) return true;
+  return current && (bytes > 0 || wait_ == Duration());
 }
 
 bool Poll::isOver(std::uint64_t cursor, bool current) {

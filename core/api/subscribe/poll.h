@@ -29,7 +29,8 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
     net::EventLoop& loop;
   };
   /// `wait` is how long to wait if no events are available.
-  Poll(const Parts& parts, Duration wait) : parts_(parts), wait_(wait) {}
+  Poll(const Parts& parts, Duration wait)
+      : parts_(parts), wait_(wait), collected_(parts.waiting.buffers(), memory::Use::Poll) {}
 
   /// Suspends the request until the stream ends. Call it immediately before the stream opens. [loop]
   void keep(const Request& request, const stream::Start& start) {
@@ -47,6 +48,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
 
   std::optional<std::string> render(std::span<const channel::EntryRef> entries, bool current) final;
   bool isOver(std::uint64_t cursor, bool current) final;
+  [[nodiscard]] bool isResponse() const final { return true; }
 
   void attach(net::Pollable* /*session*/) override {}
   std::size_t send(std::span<const net::Piece> pieces, const net::Keeper& keeper) override;
@@ -54,7 +56,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   int ping() override { return -1; }
   void leave() override;
 
-  /// Approximate limit on the size of the events in one response.
+  /// Approximate limit on the size of the events in one response. It is lower while the buffer budget is short.
   static constexpr std::size_t kMaxBytes = 1 << 20;
   /// Delay for a response that may contain only duplicates. With the relay, a node cannot tell how much of an evicted
   /// run a client has received from another node, so it sends the gap and the run's final event, its *End*, again.
@@ -78,10 +80,9 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
   virtual void answer(const Request& request) = 0;
   /// Whether the response has nothing but events that the client may already have; see kRepeatDelay.
   [[nodiscard]] virtual bool hasOnlyRepeats() const { return false; }
-  /// Returns true if the response should be sent now, given that `bytes` of events have been collected.
-  [[nodiscard]] bool hasEnough(std::size_t bytes, bool current) const {
-    return bytes >= kMaxBytes || (current && (bytes > 0 || wait_ == Duration()));
-  }
+  /// Returns true if the response should be sent now, given that `bytes` of events have been collected. Charges
+  /// them to the buffer budget.
+  [[nodiscard]] bool hasEnough(std::size_t bytes, bool current);
   [[nodiscard]] const stream::Streamer& streamer() const { return parts_.streamer; }
   /// Returns true if the client may have events that have not reached this node yet.
   [[nodiscard]] bool isAhead() const { return ahead_; }
@@ -100,6 +101,7 @@ class Poll : public stream::Tap, public net::Outlet, public std::enable_shared_f
 
   const Parts parts_;
   const Duration wait_;
+  memory::Charge collected_;
   WaitingRequests::Ticket ticket_ = 0;
   bool ahead_ = false;
   Clock::time_point repeats_wait_until_;

@@ -13,6 +13,7 @@ namespace {
 constexpr const char* kForSeveralDevices =
     "to connect several devices with one client ID, authenticate them as one identity (auth jwt or token), or use one "
     "channel per user";
+constexpr const char* kAtConnectionLimit = "connections: a limit is reached";
 
 /// No empty line follows the `retry` field: it would clear the client's last ID, and some clients would emit an event.
 void sendRetry(const Request& request, std::string_view why, std::int64_t retry_ms) {
@@ -46,10 +47,27 @@ bool StreamAdmission::isOpen(const Request& request) const {
                     : state >= publish::NodeState::Closing ? "node: draining"
                     : !parts_.can_read_log          ? "node: the event log has a newer format; retry at another node"
                     : parts_.has_incomplete_import  ? "import: an import is running or was interrupted"
-                    : request.connection.overload() ? "connections: a limit is reached"
+                    : request.connection.overload() ? kAtConnectionLimit
                                                     : nullptr;
-  if (why != nullptr) refuse(request, why);
-  return why == nullptr;
+  if (why != nullptr) {
+    refuse(request, why);
+    return false;
+  }
+  const auto shortage = request.connection.admitStream();
+  if (shortage == net::Seat::Shortage::Connections) refuse(request, kAtConnectionLimit);
+  if (shortage == net::Seat::Shortage::Memory) refuseForMemory(request);
+  return shortage == net::Seat::Shortage::None;
+}
+
+void StreamAdmission::refuseForMemory(const Request& request) const {
+  constexpr const char* kFull = "memory: the node is full; retry later, or at another node";
+  parts_.counters.streams_deferred.add();
+  parts_.memory.limited().streams_rejected.add();
+  const auto mean =
+      std::max(parts_.memory.nextRetryDelay(parts_.clock.now()).count(), parts_.streamer.settings().retry_ms);
+  const auto retry_ms = stream::jittered(mean, 0.5);
+  if (acceptsStream(request.head)) return sendRetry(request, kFull, retry_ms);
+  request.connection.retryLater(503, kFull, std::to_string((retry_ms + 999) / 1000));
 }
 
 bool StreamAdmission::hasRoom(const Request& request, const stream::Joined& joined) const {

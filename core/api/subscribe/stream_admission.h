@@ -30,6 +30,8 @@ class StreamAdmission {
     const stream::Streamer& streamer;
     ApiMetrics& counters;
     unsigned loop;  ///< number of this loop
+    memory::Budget& memory;
+    const Loop& clock;
   };
   explicit StreamAdmission(const Parts& parts) : parts_(parts) {}
 
@@ -46,6 +48,7 @@ class StreamAdmission {
   void refuse(const Request& request, std::string_view why, int status = 503) const;
 
  private:
+  void refuseForMemory(const Request& request) const;
   /// Returns whether the new stream replaces another one, or nullopt if the request has been rejected.
   [[nodiscard]] std::optional<bool> claimClient(const Request& request, const stream::Joined& joined,
                                                 const std::string& identity, bool resumes) const;

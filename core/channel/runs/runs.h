@@ -22,6 +22,7 @@ enum class Headroom : std::uint8_t {
   /// idle channels have used up the rest.
   Reserve,
   None,
+  NoMemory,  ///< the node is too close to its memory limit, whatever is left of the budget
 };
 
 /// A snapshot of a channel's state, on which writers base their decisions. A copyable value.

@@ -74,24 +74,33 @@ std::shared_ptr<const Error> ValueIntake::refusalOf(const Entry& entry, Pending&
   // Without an event log, the next sweep discards the excess removals.
   const bool is_crowded = names_.followsLog() && table_.rows().removal_bytes > limits_.value_budget;
   const bool has_to_wait = is_crowded && table_.find(entry.channel()) == nullptr;
-  if (!has_to_wait && reserve(entry, pending)) return nullptr;
+  if (!has_to_wait) return reserve(entry, pending);
   ++counts_.refused;
-  if (!has_to_wait) return overValueBudget();
   return std::make_shared<const Error>(
       Error{Code::Unavailable, "latest: too many removals are waiting to be saved; retry later"});
 }
 
-/// False if the entry would enlarge the table beyond its budget.
-bool ValueIntake::reserve(const Entry& entry, Pending& pending) {
+/// Returns an error if the entry would enlarge the table beyond its budget, or beyond what the node's memory allows.
+std::shared_ptr<const Error> ValueIntake::reserve(const Entry& entry, Pending& pending) {
   const auto& rows = table_.rows();
   const Value* old = table_.find(entry.channel());
   auto& before = pending.bytes.try_emplace(entry.channel(), old != nullptr ? costOf(*old->entry) : 0).first->second;
   const auto growth = costOf(entry) - before;
   const auto total = static_cast<std::int64_t>(rows.value_bytes) + pending.growth + growth;
-  if (growth > 0 && std::cmp_greater(total, limits_.value_budget)) return false;
+  if (growth > 0 && std::cmp_greater(total, limits_.value_budget)) {
+    ++counts_.refused;
+    return overValueBudget();
+  }
+  if (growth > 0 && std::cmp_greater(total, before > 0 ? limits_.memory.larger_values : limits_.memory.new_values)) {
+    ++counts_.short_of_memory;
+    static const auto error = std::make_shared<const Error>(
+        Error{Code::Unavailable,
+              "memory: the node is too full for a new or larger value; retry later, or remove other values"});
+    return error;
+  }
   before += growth;
   pending.growth += growth;
-  return true;
+  return nullptr;
 }
 
 void ValueIntake::stamp(EntryRef& entry) {

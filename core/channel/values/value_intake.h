@@ -37,6 +37,7 @@ class ValueIntake {
   };
   struct Counts {
     std::uint64_t refused = 0;          ///< publishes rejected because of `latest.budget`
+    std::uint64_t short_of_memory = 0;  ///< publishes rejected because of the node's memory limit
     std::uint64_t unsavable = 0;        ///< publishes rejected because the saved copy cannot be written
     std::uint64_t forgotten_early = 0;  ///< removals forgotten before their time because of `latest.budget`
   };
@@ -54,7 +55,7 @@ class ValueIntake {
   [[nodiscard]] bool isOn() const { return on_; }
   /// Checks whether this node may publish `entry`. If so, accounts for it in `pending` and returns null. Otherwise
   /// returns Code::InvalidArgument if the event cannot be a value, `overValueBudget()` if it exceeds `latest.budget`,
-  /// or Code::Unavailable if changes cannot be saved or too many removals are waiting to be saved.
+  /// or Code::Unavailable if memory is short, changes cannot be saved or too many removals are waiting to be saved.
   [[nodiscard]] std::shared_ptr<const Error> refusalOf(const Entry& entry, Pending& pending);
   /// If `entry` is a value or a removal, replaces it with a copy that has a stamp. Call it before publishing, and only
   /// without an event log.
@@ -84,7 +85,7 @@ class ValueIntake {
 
  private:
   [[nodiscard]] bool isChange(const Entry& entry) const;
-  [[nodiscard]] bool reserve(const Entry& entry, Pending& pending);
+  [[nodiscard]] std::shared_ptr<const Error> reserve(const Entry& entry, Pending& pending);
 
   const ValueGroups& groups_;
   const PositionNames& names_;

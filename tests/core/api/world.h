@@ -17,6 +17,7 @@
 #include "sse/conformance/fake_bus.h"
 #include "sse/conformance/fake_logger.h"
 #include "sse/conformance/fake_metrics.h"
+#include "support/fake_memory.h"
 
 namespace sse::test {
 
@@ -54,7 +55,8 @@ inline Decision decisionOf(Decision::Verdict verdict, std::uint64_t credential =
 /// One loop with an Api over a journal, and a port to it. A test speaks for the auth plugin and for the peers.
 struct ApiWorld {
   ApiWorld()
-      : streamer(loop, 0, book.journal, clients, {}, stream_metrics, &presence), api(filled(), 0, loop, streamer) {
+      : streamer(loop, loop_memory, 0, book.journal, clients, {}, stream_metrics, &presence),
+        api(filled(), 0, loop, streamer) {
     book.wake = [this] { loop.wake(); };
     api.attach(server);
     node.loops.push_back({&loop, &streamer});
@@ -110,7 +112,9 @@ struct ApiWorld {
     return listed && listed->extent.newest ? std::string(listed->extent.newest->body()) : "";
   }
 
+  FakeMemory memory;
   net::EventLoop loop;
+  net::LoopMemory loop_memory{memory.budget, loop};
   Book book;
   FakeAuth auth;
   conformance::FakeBus bus{loop};
@@ -132,7 +136,7 @@ struct ApiWorld {
   publish::Shared publishing{book.journal, counters, node.state};
   stream::Streamer streamer;
   api::Api api;
-  server::HttpServer server{loop, api, {}, server_metrics, log};
+  server::HttpServer server{loop, loop_memory, api, {}, server_metrics, log};
   std::uint16_t port = 0;
 
  private:
@@ -140,6 +144,7 @@ struct ApiWorld {
     info.name = "here";
     info.tag = kHere;
     node.info = &info;
+    node.memory = &memory.budget;
     node.journal = &book.journal;
     node.publishing = &publishing;
     node.clients = &clients;

@@ -4,26 +4,29 @@
 
 #include "core/kernel/sample_values.h"
 #include "sse/conformance/fake_metrics.h"
+#include "support/fake_memory.h"
 #include "support/plugin_node.h"
 
 using namespace sse;
 using kernel::HttpPorts;
 
 TEST_CASE("a port that another node has is refused, however many loops share it") {
+  test::FakeMemory memory;
   conformance::FakeMetrics metrics;
   const auto free = test::Sample{{{"http.address", "127.0.0.1"}, {"http.port", "0"}}}.values();
-  HttpPorts first(free, metrics);
+  HttpPorts first(free, memory.budget, metrics);
   REQUIRE(first.open(2));
   CHECK(first.http() != 0);
   const auto taken =
       test::Sample{{{"http.address", "127.0.0.1"}, {"http.port", std::to_string(first.http())}}}.values();
-  HttpPorts second(taken, metrics);
+  HttpPorts second(taken, memory.budget, metrics);
   const auto refused = second.open(2);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == Code::System);
 }
 
 TEST_CASE("what is wrong with the ports is found without opening one") {
+  test::FakeMemory memory;
   conformance::FakeMetrics metrics;
   const auto values = test::Sample{
       {{"http.address", "nowhere"},
@@ -32,7 +35,7 @@ TEST_CASE("what is wrong with the ports is found without opening one") {
        {"tls.certificate", "/nowhere.pem"},
        {"tls.key",
         "/nowhere.key"}}}.values();
-  const auto problems = HttpPorts(values, metrics).problems();
+  const auto problems = HttpPorts(values, memory.budget, metrics).problems();
   REQUIRE(problems.size() == 3);
   CHECK(test::has(problems[0], "http.address"));
   CHECK(test::has(problems[1], "admin.port"));

@@ -6,11 +6,13 @@
 #include "sse/conformance/fake_logger.h"
 #include "sse/conformance/fake_loop.h"
 #include "sse/conformance/fake_metrics.h"
+#include "support/fake_memory.h"
 
 namespace sse::test {
 
 /// Three HTTP loops over an empty journal, which a test may start, and a control thread by hand.
 struct HttpWorld {
+  FakeMemory memory;
   conformance::FakeLoop control;
   conformance::FakeLogger log;
   conformance::FakeMetrics metrics;
@@ -23,10 +25,12 @@ struct HttpWorld {
   presence::Presence presence{{{}, bus, control, metrics, {}, 0, [](const auto&) {}}};
   api::Node api;  ///< without plugins: no request comes
   publish::Shared publishing{journal, counters, api.state};
-  kernel::HttpLoops loops{{values, control, journal, clients, filled(), log, metrics, [] {}}};
+  kernel::HttpLoops loops{{values, setup::MemorySettings::from(values, {.memory = memory.budget.limit()}), control,
+                           journal, clients, filled(), log, metrics, [] {}}};
 
   api::Node& filled() {
     api.info = &info;
+    api.memory = &memory.budget;
     api.journal = &journal;
     api.publishing = &publishing;
     api.clients = &clients;

@@ -7,6 +7,7 @@
 
 #include "core/kernel/sample_values.h"
 #include "replica/replica.h"
+#include "support/fake_memory.h"
 #include "support/plugin_node.h"
 
 using namespace sse;
@@ -44,13 +45,14 @@ struct SharedApi : test::Node {
   observe::LogSink logs{out, observe::LogFormat::Text, Level::Info, registry};
   config::Values values = test::Sample{}.values();
   const std::unique_ptr<Logger> replica_log = logs.logger("cluster");
+  test::FakeMemory memory;
   api::Node shared;
   replica::Replica replica{{info.tag, {}, Duration(1000), shared.state, bus, loop, *replica_log, registry}};
   cluster::PeerCounts peer_counts{bus, loop, [] { return 0; }};
   presence::Presence presence{{info.tag, bus, loop, registry, {}, 0, [](const auto&) {}}};
-  kernel::NodeApi api{{values, info, shared, replica.publishing(), replica.others(), peer_counts, presence, plugins,
-                       loop, logs, registry, [](const auto& work) { work(); }, [] { return std::string("{}"); },
-                       [] { return std::string("no keys"); }}};
+  kernel::NodeApi api{{values, info, memory.budget, shared, replica.publishing(), replica.others(), peer_counts,
+                       presence, plugins, loop, logs, registry, [](const auto& work) { work(); },
+                       [] { return std::string("{}"); }, [] { return std::string("no keys"); }}};
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "core/kernel/sample_values.h"
+#include "support/fake_memory.h"
 #include "support/plugin_node.h"
 
 using namespace sse;
@@ -38,7 +39,8 @@ const std::array<const PluginDescriptor*, 1> kPickyAlone = {&kPicky};
 
 struct Reloaded : test::Node {
   config::Values started = Sample{}.values();
-  kernel::HttpPorts ports{started, metrics};
+  test::FakeMemory memory;
+  kernel::HttpPorts ports{started, memory.budget, metrics};
   kernel::WarningBoard warnings;
   std::vector<std::string> applied;  ///< the log levels that the core got
   kernel::Reload reload{

@@ -15,6 +15,7 @@
 #include "server/http_server.h"
 #include "sse/conformance/fake_logger.h"
 #include "sse/conformance/fake_metrics.h"
+#include "support/fake_memory.h"
 
 namespace sse::test {
 
@@ -26,6 +27,7 @@ class Answers final : public server::Handler {
     if (head.path == "/release") release();
     seen.push_back(std::string(head.method_text) + " " + std::string(head.path));
     const std::string text = seen.back() + " [" + std::string(body) + "]";
+    if (head.path == "/publish") connection.admitPublisher();
     if (head.method == http::Method::Post) return due_.push_back({&connection, connection.framing(), text});
     settle();
     connection.setHeaders(head.path == "/lines" ? "X-Lines: /lines\r\n" : "");
@@ -36,6 +38,9 @@ class Answers final : public server::Handler {
     } else if (readsBody(head)) {
       uploads.emplace_back(*server, connection.hold());
       if (head.path != "/pieces/wait") uploads.back().read();
+    } else if (head.path == "/subscribe") {
+      const bool is_admitted = connection.admitStream() == net::Seat::Shortage::None;
+      connection.respond(is_admitted ? 200 : 503, "text/plain", text);
     } else if (head.path == "/big") {
       connection.respond(200, "text/plain", std::string(300'000, 'b') + text);
     } else if (head.path == "/detach") {
@@ -76,8 +81,11 @@ class Answers final : public server::Handler {
 
 /// A server on a loop of its own thread, listening on loopback.
 struct ServerWorld {
-  explicit ServerWorld(const server::ServerSettings& settings = {}, const net::Admission::Limits& limits = {})
-      : admission(limits), server(loop, answers, settings, metrics, log) {
+  explicit ServerWorld(const server::ServerSettings& settings = {}, const net::Admission::Limits& limits = {},
+                       std::size_t memory_limit = 16'000 * kMiB)
+      : memory(memory_limit),
+        admission(limits, &memory.budget),
+        server(loop, loop_memory, answers, settings, metrics, log) {
     answers.server = &server;
     server.listen(listener(port), admission, false);
     loop.atTurnEnd([this] {
@@ -135,7 +143,9 @@ struct ServerWorld {
     REQUIRE(client.readUntil("100 Continue"));
   }
 
+  FakeMemory memory;
   net::EventLoop loop;
+  net::LoopMemory loop_memory{memory.budget, loop};
   Answers answers;
   conformance::FakeMetrics cells;
   conformance::FakeLogger log;

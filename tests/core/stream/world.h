@@ -22,6 +22,7 @@
 #include "sse/conformance/fake_metrics.h"
 #include "stream/clients.h"
 #include "stream/streamer.h"
+#include "support/fake_memory.h"
 #include "support/stream_text.h"
 
 namespace sse::test {
@@ -102,7 +103,7 @@ struct Reader {
 /// One loop with a Streamer over a journal, on a thread of its own that a test drives call by call, and sockets to it.
 struct World {
   explicit World(const channel::Limits& limits = {}, const stream::StreamSettings& settings = {})
-      : book(limits), streamer(loop, 0, book.journal, clients, settings, metrics) {
+      : book(limits), streamer(loop, loop_memory, 0, book.journal, clients, settings, metrics) {
     book.wake = [this] { loop.wake(); };
     loop.atTurnEnd([this] {
       more_ = streamer.turn();
@@ -217,7 +218,9 @@ struct World {
 
   Book book;
   std::function<void()> behind_turn;  ///< once, behind the deliveries of the turn; set on the loop
+  FakeMemory memory;
   net::EventLoop loop;
+  net::LoopMemory loop_memory{memory.budget, loop};
   stream::ClientRegistry clients;
   conformance::FakeMetrics cells;
   stream::StreamMetrics metrics{cells};

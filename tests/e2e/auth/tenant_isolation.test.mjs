@@ -228,8 +228,7 @@ scenario(
 
 scenario('appends that wait for the log have a limit, of which one tenant gets half', async (stage) => {
   const limits = { body_time: '10m', unfinished_lines: '256MiB' };
-  // One thread, because each event loop has a limit of its own.
-  const config = { auth: ['jwt'], jwt: { secret }, protocol: ['durable'], http: { threads: 1 }, limits };
+  const config = { auth: ['jwt'], jwt: { secret }, protocol: ['durable'], limits };
   const { nodes, proxies } = await startCluster(stage, transports.redisBatches, {
     size: 1,
     proxied: true,

@@ -44,8 +44,8 @@ scenario('at limits.connections the connection that has been idle for longest ma
   await assertCounter(admin, 'sse_server_idle_closed_total', 3);
   assert.equal(await admin.metric('sse_server_overload_total'), 0);
 
-  assert.equal((await call(node, 'POST', '/publish/c', { body: 'x', headers: text })).status, 503, 'streams stay');
-  assert.ok([stream, ...streams].every((one) => !one.ended));
+  assert.equal((await call(node, 'POST', '/publish/c', { body: 'x', headers: text })).status, 200);
+  for (const one of [stream, ...streams]) assert.equal((await one.next()).data, 'x', 'streams stay');
 });
 
 scenario('a burst of new connections is served, each at the cost of an idle one', async (stage) => {

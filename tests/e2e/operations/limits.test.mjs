@@ -72,13 +72,10 @@ scenario('connections', async (stage) => {
     JSON.stringify(refused.blocks),
   );
   await refused.end();
-  assertBusy(await call(node, 'POST', '/publish/c', { body: '{"data":1}', headers: json }));
-  for (const reader of [...readers.slice(1), ...over]) reader.close();
-  await until(
-    'publishing works again',
-    async () => (await call(node, 'POST', '/publish/c', { body: 'x', headers: text })).status === 200,
-  );
+  assert.equal((await call(node, 'POST', '/publish/c', { body: 'x', headers: text })).status, 200);
   assert.equal((await readers[0].next()).data, 'x');
+  for (const reader of [...readers.slice(1), ...over]) reader.close();
+  await stage.admitted(node, '/subscribe/c');
   assert.ok((await limited(node, 'limits.connections', 'sse_server_overload_total')) >= 2);
   assert.equal(await limited(node, 'limits.connections_per_address', 'sse_server_overload_total'), 0);
 });

@@ -1,0 +1,152 @@
+#include "kernel/memory_monitor.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "memory/shares.h"
+#include "memory/system.h"
+#include "replica/ordered_log.h"
+
+namespace sse::kernel {
+namespace {
+
+using memory::percentOf;
+using memory::Pressure;
+
+constexpr Duration kSampleInterval{100};
+/// Below this usage, memory that the allocator keeps for reuse does no harm.
+constexpr std::size_t kReleasePercent = 75;
+constexpr Duration kMinReleaseInterval{500};
+/// Releasing can take long with a large heap, and blocks allocations. It gets at most this fraction of the time.
+constexpr int kReleaseTimeFraction = 20;
+/// A closed stream's memory is free only when its connection has closed, too.
+constexpr Duration kShedInterval{500};
+constexpr Duration kWarnInterval{60'000};
+
+const char* consequenceOf(Pressure pressure) {
+  switch (pressure) {
+    case Pressure::None:
+    case Pressure::RejectStreams: break;
+    case Pressure::CloseStalled: return "rejects new streams and closes stalled ones";
+    case Pressure::EvictHistory: return "rejects new streams, closes stalled ones and evicts history";
+    case Pressure::RejectState: return "evicts history, and rejects new streams, values, runs and large bodies";
+    case Pressure::MoveStreams: return "closes streams, so that their clients resume on other nodes";
+  }
+  return "rejects new streams";
+}
+
+}  // namespace
+
+MemoryMonitor::MemoryMonitor(Parts parts)
+    : parts_(std::move(parts)),
+      limit_(parts_.metrics.gauge("sse_memory_limit_bytes",
+                                  "the node's memory limit: limits.memory, or that of its cgroup or machine")),
+      used_(parts_.metrics.gauge("sse_memory_used_bytes",
+                                 "the node's resident memory, plus the kernel's memory for its connections")),
+      queued_(parts_.metrics.gauge("sse_memory_socket_queue_bytes",
+                                   "the part of sse_memory_used_bytes that is in the kernel's socket queues")),
+      pressure_(parts_.metrics.gauge("sse_memory_pressure",
+                                     "how much the node gives up to stay below its memory limit, from 0 to 5")),
+      buffered_(parts_.metrics.gauge("sse_memory_buffered_bytes", "memory of buffered requests and responses")),
+      buffer_limit_(parts_.metrics.gauge("sse_memory_buffer_limit_bytes",
+                                         "the current budget for buffered requests and responses")) {}
+
+void MemoryMonitor::configure(const setup::MemorySettings& settings) {
+  settings_ = settings;
+  parts_.budget.setLimit(settings.limit);
+  parts_.budget.buffers().setSize(settings.buffers);
+}
+
+void MemoryMonitor::start() {
+  parts_.budget.sample();
+  used_at_start_ = parts_.budget.usedWithoutQueues();
+  tick();
+}
+
+void MemoryMonitor::tick() {
+  timer_ = parts_.control.after(kSampleInterval, [this] { tick(); });
+  parts_.budget.sample();
+  const bool is_exact = releaseIfDue();
+  if (is_exact && parts_.budget.pressure() == Pressure::MoveStreams) shedStreams();
+  shareWithJournal(is_exact);
+  report();
+}
+
+bool MemoryMonitor::releaseIfDue() {
+  auto& budget = parts_.budget;
+  if (budget.used() < percentOf(budget.limit(), kReleasePercent)) return false;
+  const auto began = Clock::now();
+  const bool is_urgent = budget.pressure() >= Pressure::EvictHistory &&
+                         budget.usedWithoutQueues() > used_after_release_ + percentOf(budget.limit(), 1);
+  if (began < release_at_ && !is_urgent) return false;
+  memory::releaseFreeMemory();
+  const auto now = Clock::now();
+  release_at_ = now + std::max<Clock::duration>(kMinReleaseInterval, kReleaseTimeFraction * (now - began));
+  budget.sample();
+  used_after_release_ = budget.usedWithoutQueues();
+  return true;
+}
+
+void MemoryMonitor::shareWithJournal(bool is_exact) {
+  auto& budget = parts_.budget;
+  auto& journal = parts_.replica.journal();
+  const auto history = journal.listing().totals();
+  const auto values = journal.values() != nullptr ? journal.values()->totals() : channel::CurrentValues::Totals();
+  const auto shares = memory::sharesOf({.limit = budget.limit(),
+                                        .at_start = used_at_start_,
+                                        .used = budget.usedWithoutQueues(),
+                                        .history = history.evictable,
+                                        .values = values.bytes,
+                                        .pressure = budget.pressure(),
+                                        .is_exact = is_exact,
+                                        .has_history_budget = settings_.has_history_budget,
+                                        .has_values_budget = settings_.has_values_budget});
+  journal.setShares(shares);
+  if (history.evictable > shares.history) parts_.replica.sweep();
+  journal_bytes_ = history.evictable + values.bytes;
+  if (auto* log = parts_.replica.log()) {
+    const bool is_short = budget.pressure() >= Pressure::RejectState;
+    log->appends().limitBytes(is_short ? budget.buffers().limit() : budget.buffers().size());
+  }
+  auto& limited = budget.limited();
+  limited.events_evicted.add(history.lost.by_memory - limited.events_evicted.value());
+  limited.state_rejected.add(values.counts.short_of_memory - values_rejected_);
+  values_rejected_ = values.counts.short_of_memory;
+}
+
+/// Closes about as many streams as account for the usage above the threshold for new state.
+void MemoryMonitor::shedStreams() {
+  const auto now = parts_.control.now();
+  if (now < shed_at_) return;
+  shed_at_ = now + kShedInterval;
+  const std::size_t used = parts_.budget.usedWithoutQueues();
+  const std::size_t target = percentOf(parts_.budget.limit(), memory::thresholdOf(Pressure::RejectState));
+  const std::size_t excess = used - std::min(used, target);
+  const std::size_t of_streams = used - std::min(used, used_at_start_ + journal_bytes_);
+  constexpr std::size_t kMaxPercent = 25;
+  parts_.shed_streams(std::clamp<std::size_t>(100 * excess / std::max<std::size_t>(of_streams, 1), 1, kMaxPercent));
+}
+
+void MemoryMonitor::report() {
+  auto& budget = parts_.budget;
+  const auto set = [](Gauge& gauge, std::size_t value) { gauge.set(static_cast<std::int64_t>(value)); };
+  const Pressure pressure = budget.pressure();
+  set(limit_, budget.limit());
+  set(used_, budget.used());
+  set(queued_, budget.queued());
+  set(pressure_, static_cast<std::size_t>(pressure));
+  set(buffered_, budget.buffers().used());
+  set(buffer_limit_, budget.buffers().limit());
+
+  const auto now = parts_.control.now();
+  if (pressure == Pressure::None || (pressure <= warned_of_ && now < warn_at_)) return;
+  warned_of_ = pressure;
+  warn_at_ = now + kWarnInterval;
+  parts_.log.write(Level::Warning, "memory-full",
+                   std::string("memory: the node is close to its limit, so it ") + consequenceOf(pressure) +
+                       "; add nodes, or give each node more memory",
+                   {{"used", std::to_string(budget.used())}, {"limit", std::to_string(budget.limit())}});
+}
+
+}  // namespace sse::kernel

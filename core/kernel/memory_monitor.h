@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+
+#include "memory/budget.h"
+#include "replica/replica.h"
+#include "setup/memory_settings.h"
+#include "sse/log.h"
+#include "sse/loop.h"
+#include "sse/metrics.h"
+
+namespace sse::kernel {
+
+/// Samples the node's memory usage several times a second, and acts on it where no request is there to ask the Budget:
+/// it returns free memory to the operating system, sets the journal's shares, and reports the pressure. Owned by the
+/// node. [control]
+class MemoryMonitor {
+ public:
+  /// Dependencies, which must outlive this object.
+  struct Parts {
+    memory::Budget& budget;
+    replica::Replica& replica;
+    Loop& control;
+    Logger& log;
+    Metrics& metrics;
+    std::function<void(std::size_t percent)> shed_streams;  ///< closes that share of the streams on every loop
+  };
+  explicit MemoryMonitor(Parts parts);
+
+  /// Applies a new limit, and the settings that follow from it. [control, or main before `start`]
+  void configure(const setup::MemorySettings& settings);
+  void start();
+  void stop() { timer_.cancel(); }
+
+ private:
+  void tick();
+  /// Returns true if it has released the allocator's free memory, so that the usage is exact.
+  bool releaseIfDue();
+  void shareWithJournal(bool is_exact);
+  void shedStreams();
+  void report();
+
+  const Parts parts_;
+  Gauge& limit_;
+  Gauge& used_;
+  Gauge& queued_;
+  Gauge& pressure_;
+  Gauge& buffered_;
+  Gauge& buffer_limit_;
+  setup::MemorySettings settings_;
+  std::size_t used_at_start_ = 0;
+  std::size_t used_after_release_ = 0;
+  std::size_t journal_bytes_ = 0;  ///< history and values, at the last tick
+  std::uint64_t values_rejected_ = 0;
+  Clock::time_point release_at_;
+  Clock::time_point shed_at_;
+  Clock::time_point warn_at_;
+  memory::Pressure warned_of_ = memory::Pressure::None;
+  Registration timer_;
+};
+
+}  // namespace sse::kernel

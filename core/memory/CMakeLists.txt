@@ -1,0 +1,1 @@
+sse_room(memory ROOMS base)

@@ -1,0 +1,80 @@
+#include "memory/budget.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sse::memory {
+namespace {
+
+constexpr std::size_t kSamplesPerLimit = 256;
+/// Socket queues may always use this share of the limit, so that events flow however full the node is.
+constexpr std::size_t kMinQueuePercent = 3;
+
+constexpr Duration kMinRetryDelay{5'000};
+constexpr Duration kMaxRetryDelay{40'000};
+/// Rejected clients are scheduled to return at this interval, which keeps their handshakes to about a tenth of a core.
+constexpr Duration kRetryInterval{10};
+
+std::size_t atLeastZero(const std::atomic<std::int64_t>& value) {
+  return static_cast<std::size_t>(std::max<std::int64_t>(value.load(std::memory_order_relaxed), 0));
+}
+
+}  // namespace
+
+Budget::Budget(Parts parts) : loops_(parts.loops), read_resident_(std::move(parts.resident)), limited_(parts.metrics) {
+  setLimit(parts.limit);
+  buffers_.setSize(BufferBudget::sizeFor(parts.limit));
+}
+
+void Budget::setLimit(std::size_t bytes) {
+  limit_.store(bytes, std::memory_order_relaxed);
+  sample();
+}
+
+void Budget::sample() {
+  unsampled_.store(0, std::memory_order_relaxed);
+  resident_.store(read_resident_(), std::memory_order_relaxed);
+  updatePressure();
+}
+
+void Budget::noteGrowth(std::size_t bytes) {
+  if (unsampled_.fetch_add(bytes, std::memory_order_relaxed) + bytes >= limit() / kSamplesPerLimit) sample();
+}
+
+void Budget::addQueued(std::int64_t bytes) {
+  if (bytes == 0) return;
+  queued_.fetch_add(bytes, std::memory_order_relaxed);
+  updatePressure();
+}
+
+void Budget::updatePressure() {
+  const std::size_t in_queues = queued();
+  pressure_.store(pressureAt(limit(), usedWithoutQueues() + in_queues, in_queues, pressure()),
+                  std::memory_order_relaxed);
+}
+
+std::size_t Budget::usedWithoutQueues() const {
+  return resident_.load(std::memory_order_relaxed) + atLeastZero(connections_) * kSocketBytes;
+}
+
+std::size_t Budget::queued() const { return atLeastZero(queued_); }
+
+bool Budget::hasRoom(std::size_t bytes, Pressure level) const {
+  const std::size_t counted = level >= Pressure::EvictHistory ? usedWithoutQueues() : used();
+  return pressure() < level && counted + bytes < percentOf(limit(), thresholdOf(level));
+}
+
+std::size_t Budget::queueLimit() const {
+  const std::size_t ceiling = percentOf(limit(), thresholdOf(Pressure::RejectState));
+  return std::max(ceiling - std::min(ceiling, usedWithoutQueues()), percentOf(limit(), kMinQueuePercent));
+}
+
+Duration Budget::nextRetryDelay(Clock::time_point now) {
+  // Two loops can book the same time, which only makes the delay grow a little more slowly.
+  const auto booked = std::clamp(retries_booked_until_.load(std::memory_order_relaxed) + kRetryInterval,
+                                 now + kMinRetryDelay, now + kMaxRetryDelay);
+  retries_booked_until_.store(booked, std::memory_order_relaxed);
+  return std::chrono::duration_cast<Duration>(booked - now);
+}
+
+}  // namespace sse::memory

@@ -1,0 +1,99 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+
+#include "memory/buffer_budget.h"
+#include "memory/pressure.h"
+#include "sse/loop.h"
+#include "sse/metrics.h"
+
+namespace sse::memory {
+
+/// Counts what the node has given up because of its memory limit or its buffer budget. [any]
+struct LimitedCounters {
+  explicit LimitedCounters(Metrics& metrics) : metrics(metrics) {}
+
+  Metrics& metrics;
+  Counter& streams_rejected = of("stream rejected");
+  Counter& stalled_closed = of("stalled connection closed");
+  Counter& buffers_dropped = of("buffer dropped");
+  Counter& bodies_rejected = of("body rejected");
+  Counter& events_evicted = of("event evicted");
+  Counter& state_rejected = of("state rejected");
+  Counter& streams_moved = of("stream moved");
+
+ private:
+  Counter& of(const char* action) {
+    return metrics.counter("sse_memory_limited_total", "what the node has rejected, closed or evicted to save memory",
+                           {{"action", action}});
+  }
+};
+
+/// The node's memory limit and its estimate of the usage. Other code asks it whether there is room, and does not have
+/// thresholds of its own. Owned by the node, and outlives every connection and request. All functions: [any]
+///
+/// The usage is the resident memory, plus the kernel's memory for connections and for their queued bytes. The cgroup's
+/// own figure is of no use, because it includes the page cache and other processes.
+///
+/// The resident memory is sampled periodically, and also whenever callers of `noteGrowth` have reported a small part
+/// of the limit. A burst therefore cannot outrun the sample.
+class Budget {
+ public:
+  /// The kernel's memory for an open socket with empty queues.
+  static constexpr std::size_t kSocketBytes = 4 << 10;
+
+  struct Parts {
+    Metrics& metrics;
+    std::size_t limit;
+    std::size_t loops;                      ///< the number of event loops
+    std::function<std::size_t()> resident;  ///< returns the resident memory; called on any thread
+  };
+  explicit Budget(Parts parts);
+
+  void setLimit(std::size_t bytes);
+  /// Reads the resident memory, and updates the pressure.
+  void sample();
+  /// Reports that about `bytes` have just been allocated.
+  void noteGrowth(std::size_t bytes);
+  void addConnections(std::int64_t count) { connections_.fetch_add(count, std::memory_order_relaxed); }
+  /// Reports a change of the kernel's memory for socket queues; see net::SocketMemory.
+  void addQueued(std::int64_t bytes);
+
+  [[nodiscard]] std::size_t limit() const { return limit_.load(std::memory_order_relaxed); }
+  [[nodiscard]] std::size_t loops() const { return loops_; }
+  [[nodiscard]] std::size_t used() const { return usedWithoutQueues() + queued(); }
+  [[nodiscard]] std::size_t usedWithoutQueues() const;
+  [[nodiscard]] std::size_t queued() const;
+  [[nodiscard]] Pressure pressure() const { return pressure_.load(std::memory_order_relaxed); }
+  /// Returns true if the usage can grow by `bytes` and stay below the threshold of `level`.
+  [[nodiscard]] bool hasRoom(std::size_t bytes, Pressure level) const;
+  /// Returns how much memory all socket queues together may use.
+  [[nodiscard]] std::size_t queueLimit() const;
+
+  /// Returns how long a client that has been rejected for lack of memory should wait, before jitter. The delay grows
+  /// with the number of such clients, because each of their attempts can cost a TLS handshake.
+  [[nodiscard]] Duration nextRetryDelay(Clock::time_point now);
+
+  [[nodiscard]] BufferBudget& buffers() { return buffers_; }
+  [[nodiscard]] LimitedCounters& limited() { return limited_; }
+
+ private:
+  void updatePressure();
+
+  const std::size_t loops_;
+  const std::function<std::size_t()> read_resident_;
+  LimitedCounters limited_;
+  BufferBudget buffers_{*this};
+  std::atomic<std::size_t> limit_{0};
+  std::atomic<std::size_t> resident_{0};
+  std::atomic<Pressure> pressure_{Pressure::None};
+  std::atomic<std::size_t> unsampled_{0};  ///< reported to `noteGrowth` since the last sample
+  std::atomic<std::int64_t> connections_{0};
+  std::atomic<std::int64_t> queued_{0};
+  std::atomic<Clock::time_point> retries_booked_until_{};
+};
+
+}  // namespace sse::memory

@@ -1,0 +1,82 @@
+#include "memory/system.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdint>
+#include <fcntl.h>
+#include <fstream>
+#include <malloc.h>
+#include <string>
+#include <unistd.h>
+
+#include "base/cgroup.h"
+
+namespace sse::memory {
+namespace {
+
+/// Mapped files beyond this size are data that a plugin has mapped, which the kernel can drop without harm.
+constexpr std::size_t kMaxCode = 64 << 20;
+
+std::size_t pageSize() { return static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)); }
+
+/// Returns SIZE_MAX if the file is missing or contains "max".
+std::size_t limitIn(const std::filesystem::path& file) {
+  std::size_t limit = 0;
+  std::ifstream(file) >> limit;
+  return limit > 0 ? limit : SIZE_MAX;
+}
+
+/// Version 1 also reports the limits of ancestors that a container cannot see, such as that of an ECS task.
+std::size_t inheritedLimit(const std::filesystem::path& folder) {
+  std::ifstream file(folder / "memory.stat");
+  std::string name;
+  for (std::size_t value = 0; file >> name >> value;) {
+    if (name == "hierarchical_memory_limit" && value > 0) return value;
+  }
+  return SIZE_MAX;
+}
+
+}  // namespace
+
+std::optional<std::size_t> cgroupLimit(std::size_t machine, const std::filesystem::path& root) {
+  const auto cgroups = base::cgroupsOf("memory", root);
+  std::size_t least = machine;
+  for (const auto& folder : cgroups.folders) {
+    least = cgroups.is_version_2 ? std::min({least, limitIn(folder / "memory.max"), limitIn(folder / "memory.high")})
+                                 : std::min(least, limitIn(folder / "memory.limit_in_bytes"));
+  }
+  if (!cgroups.is_version_2 && !cgroups.folders.empty()) least = std::min(least, inheritedLimit(cgroups.folders[0]));
+  return least < machine ? std::optional(least) : std::nullopt;
+}
+
+std::size_t machineMemory() {
+  const auto pages = ::sysconf(_SC_PHYS_PAGES);
+  constexpr std::size_t kUnknown = std::size_t{1} << 50U;
+  return pages > 0 ? static_cast<std::size_t>(pages) * pageSize() : kUnknown;
+}
+
+ResidentMemory::ResidentMemory() : statm_(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)) {}
+
+std::size_t ResidentMemory::read() const {
+  std::array<char, 128> text{};
+  const ssize_t size = ::pread(statm_.get(), text.data(), text.size(), 0);
+  const char* at = text.data();
+  const char* end = at + std::max<ssize_t>(size, 0);
+  std::array<std::size_t, 3> pages{};  // virtual, resident, and the resident pages that belong to files
+  for (auto& field : pages) {
+    if (at >= end) return 0;
+    at = std::from_chars(at, end, field).ptr + 1;
+  }
+  const std::size_t resident = pages[1] * pageSize();
+  const std::size_t of_files = std::min(pages[2] * pageSize(), resident);
+  return resident - of_files + std::min(of_files, kMaxCode);
+}
+
+void releaseFreeMemory() {
+#ifdef __GLIBC__
+  ::malloc_trim(0);
+#endif
+}
+
+}  // namespace sse::memory

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstddef>
+#include <filesystem>
+#include <optional>
+
+#include "base/fd.h"
+
+/// What the operating system and the allocator report about this process's memory.
+namespace sse::memory {
+
+/// Returns the smallest memory limit of this process's cgroups (version 1 or 2) and their ancestors, or nullopt if
+/// none is below `machine`. `memory.high` counts as a limit, because the kernel throttles a process above it until it
+/// is of no use. `root` is the folder that contains /proc and /sys. [any]
+std::optional<std::size_t> cgroupLimit(std::size_t machine, const std::filesystem::path& root = "/");
+
+/// Returns the size of the machine's physical memory. [any]
+std::size_t machineMemory();
+
+/// Reads the resident memory of this process. A call takes a few microseconds and needs no new file descriptor.
+/// [any]
+class ResidentMemory {
+ public:
+  ResidentMemory();
+  /// Returns the anonymous memory plus the program's code, or 0 if /proc is not mounted.
+  [[nodiscard]] std::size_t read() const;
+
+ private:
+  base::Fd statm_;
+};
+
+/// Returns the allocator's free pages to the operating system. Threads that allocate may wait meanwhile. [any]
+void releaseFreeMemory();
+
+}  // namespace sse::memory

@@ -1,0 +1,175 @@
+#include "net/socket_memory.h"
+
+#include <algorithm>
+#include <climits>
+#include <fcntl.h>
+#include <sys/epoll.h>
+#include <sys/resource.h>
+#include <utility>
+
+#include "memory/buffer_list.h"
+#include "net/socket_probe.h"
+
+namespace sse::net {
+namespace {
+
+using memory::Pressure;
+
+constexpr Duration kRelaxedTick{100};
+constexpr Duration kUrgentTick{20};
+constexpr std::size_t kRelaxedProbes = 64;
+constexpr std::size_t kUrgentProbes = 512;
+constexpr std::size_t kRetriesPerTick = 512;
+/// Resetting a connection that holds less would not be worth the reconnect.
+constexpr std::size_t kMinBacklog = 4 << 10;
+constexpr Duration kMaxClosingTime{30'000};
+
+int halfOfDescriptorLimit() {
+  rlimit limit{};
+  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? static_cast<int>(std::min<rlim_t>(limit.rlim_cur, INT_MAX) / 2) : 0;
+}
+
+}  // namespace
+
+SocketMemory::SocketMemory(memory::Budget& budget, EventLoop& loop)
+    : budget_(budget), loop_(loop), max_closing_fd_(halfOfDescriptorLimit()) {
+  updateAllowance();
+}
+
+SocketMemory::~SocketMemory() {
+  while (!backlogs_.empty()) forget(backlogs_.begin()->first);
+}
+
+void SocketMemory::setFlag(int fd, std::uint8_t flag, bool on) {
+  const auto index = static_cast<std::size_t>(fd);
+  if (index >= flags_.size()) flags_.resize(std::max(index + 1, flags_.size() * 2));
+  flags_[index] = static_cast<std::uint8_t>(on ? flags_[index] | flag : flags_[index] & ~flag);
+}
+
+void SocketMemory::list(int fd) {
+  setFlag(fd, kListed, true);
+  to_probe_.push_back(fd);
+  schedule();
+}
+
+bool SocketMemory::postpones(int fd, std::span<const iovec> parts) {
+  std::size_t size = 0;
+  for (const auto& part : parts) size += part.iov_len;
+  if (size <= kSmallWrite && !(hasFlag(fd, kListed) && activityOf(fd).is_blocked)) return false;
+  if (!hasFlag(fd, kPostponed)) postponed_.push_back(fd);
+  setFlag(fd, kPostponed, true);
+  schedule();
+  return true;
+}
+
+void SocketMemory::noteClosing(Connected& socket) {
+  if (socket.tls) socket.tls->discard();
+  const int fd = socket.fd.get();
+  if (!hasFlag(fd, kListed)) return;
+  auto node = backlogs_.extract(fd);
+  Backlog backlog = node ? std::move(node.mapped()) : Backlog();
+  if (!node) backlog.stalled_at = loop_.now() + kStallTime;
+  budget_.addQueued(-static_cast<std::int64_t>(std::exchange(backlog.bytes, 0)));
+  if (queueSizesOf(fd).send < kMinBacklog || willResetOnClose(fd)) return;
+  backlog.closing.reset(::fcntl(fd, F_DUPFD_CLOEXEC, 0));
+  const int copy = backlog.closing.get();
+  if (copy < 0 || copy > max_closing_fd_) return;
+  ::shutdown(copy, SHUT_WR);
+  backlog.close_at = loop_.now() + kMaxClosingTime;
+  forget(copy);
+  backlogs_.emplace(copy, std::move(backlog));
+  if (probe(copy) && !hasFlag(copy, kListed)) list(copy);
+}
+
+void SocketMemory::probeAll() {
+  probeNext(to_probe_.size());
+  unprobed_ = 0;
+}
+
+void SocketMemory::probeNext(std::size_t count) {
+  for (count = std::min(count, to_probe_.size()); count > 0; --count) {
+    const int fd = to_probe_.front();
+    to_probe_.pop_front();
+    probe(fd) ? to_probe_.push_back(fd) : setFlag(fd, kListed, false);
+  }
+  updateAllowance();
+}
+
+bool SocketMemory::probe(int fd) {
+  auto found = backlogs_.find(fd);
+  const bool is_closing = found != backlogs_.end() && found->second.closing.valid();
+  // The number may have been reused by another thread since the socket was listed.
+  const auto sizes = is_closing || loop_.targetOf(fd) != nullptr ? queueSizesOf(fd) : QueueSizes();
+  const bool is_done =
+      is_closing ? sizes.send == 0 || loop_.now() >= found->second.close_at : sizes.send + sizes.receive == 0;
+  if (is_done) {
+    forget(fd);
+    return false;
+  }
+  const bool is_new = found == backlogs_.end();
+  Backlog& backlog = is_new ? backlogs_[fd] : found->second;
+  const std::size_t bytes = sizes.send + sizes.receive;
+  budget_.addQueued(static_cast<std::int64_t>(bytes) - static_cast<std::int64_t>(std::exchange(backlog.bytes, bytes)));
+  const auto activity = bytes >= kMinBacklog ? activityOf(fd) : SocketActivity();
+  const bool is_waiting = activity.is_blocked || sizes.receive >= memory::Buffer::kProgressBytes;
+  if (is_new || !is_waiting || activity.transferred >= backlog.transferred + memory::Buffer::kProgressBytes) {
+    backlog.transferred = activity.transferred;
+    backlog.stalled_at = loop_.now() + (is_waiting && !activity.is_blocked ? kUnreadTime : kStallTime);
+  }
+  return true;
+}
+
+void SocketMemory::forget(int fd) {
+  if (const auto node = backlogs_.extract(fd)) budget_.addQueued(-static_cast<std::int64_t>(node.mapped().bytes));
+}
+
+/// All loops together may write half of the free room before they probe again.
+void SocketMemory::updateAllowance() {
+  constexpr std::size_t kMinShareOfLimit = 200;
+  const std::size_t limit = budget_.queueLimit();
+  const std::size_t room = limit - std::min(limit, budget_.queued());
+  is_full_ = room == 0;
+  allowance_ = std::max(room / 2, budget_.limit() / kMinShareOfLimit) / budget_.loops();
+}
+
+void SocketMemory::closeStalled() {
+  std::vector<std::pair<Clock::time_point, int>> stalled;
+  for (const auto& [fd, backlog] : backlogs_) {
+    if (backlog.stalled_at <= loop_.now()) stalled.emplace_back(backlog.stalled_at, fd);
+  }
+  std::ranges::sort(stalled);
+  for (const auto& [since, fd] : stalled) {
+    if (budget_.pressure() < Pressure::CloseStalled) return;
+    if (!probe(fd) || backlogs_.at(fd).stalled_at > loop_.now()) continue;
+    budget_.limited().stalled_closed.add();
+    resetOnClose(fd);
+    if (Pollable* owner = loop_.targetOf(fd)) owner->onStalled();
+    forget(fd);
+  }
+}
+
+void SocketMemory::retryPostponed() {
+  for (std::size_t count = std::min(postponed_.size(), kRetriesPerTick); count > 0; --count) {
+    const int fd = postponed_.front();
+    postponed_.pop_front();
+    setFlag(fd, kPostponed, false);
+    if (Pollable* owner = loop_.targetOf(fd)) owner->onReady(EPOLLOUT);
+  }
+}
+
+void SocketMemory::tick() {
+  probeNext(budget_.pressure() == Pressure::None ? kRelaxedProbes : kUrgentProbes);
+  if (budget_.pressure() >= Pressure::CloseStalled) closeStalled();
+  updateAllowance();
+  retryPostponed();
+  timer_.cancel();
+  schedule();
+}
+
+void SocketMemory::schedule() {
+  if (timer_.active() || (to_probe_.empty() && postponed_.empty())) return;
+  const bool is_urgent = budget_.pressure() >= Pressure::CloseStalled || !postponed_.empty();
+  timer_ = loop_.after(is_urgent ? kUrgentTick : kRelaxedTick, [this] { tick(); });
+}
+
+}  // namespace sse::net

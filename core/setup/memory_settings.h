@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "config/values.h"
+#include "setup/advice.h"
+
+namespace sse::setup {
+
+/// What the node runs on. The sizes are in bytes.
+struct Machine {
+  std::size_t memory = 0;
+  std::optional<std::size_t> cgroup_limit = {};
+  std::size_t loops = 1;
+};
+
+/// The memory limit, and the defaults that are derived from it. The sizes are in bytes.
+struct MemorySettings {
+  std::size_t limit = 0;
+  const char* source = "";           ///< "limits.memory", "cgroup" or "machine"
+  std::size_t default_buffers = 0;   ///< the buffer budget that follows from the limit alone
+  std::size_t buffers = 0;           ///< the same, raised to fit `limits.body` and `limits.unfinished_lines`
+  std::size_t unfinished_lines = 0;  ///< `limits.unfinished_lines`
+  std::size_t lookup_budget = 0;     ///< `stream.lookup_budget`, per loop
+  bool has_history_budget = false;   ///< the operator has set `history.budget`
+  bool has_values_budget = false;    ///< the operator has set `latest.budget`
+
+  /// [any]
+  static MemorySettings from(const config::Values& values, const Machine& machine);
+};
+
+/// Returns warnings if the budgets that the operator has set do not fit into the memory limit, if that limit is too low
+/// for any use, or if `limits.memory` exceeds what the node really has. [any]
+std::vector<Advice> adviceOnMemory(const config::Values& values, const Machine& machine);
+
+}  // namespace sse::setup

@@ -1,0 +1,72 @@
+#include <doctest/doctest.h>
+#include <string>
+
+#include "core/channel/book.h"
+
+using namespace sse;
+
+namespace {
+
+struct ShortOfMemory : test::Book {
+  using Book::Book;
+
+  void allowHistory(std::size_t bytes) { journal.setShares({.history = bytes}); }
+  void publishLarge(std::string_view channel, int count) {
+    while (count-- > 0) publish(channel, std::string(10'000, 'x'));
+  }
+  void sweepAfter(std::int64_t seconds) {
+    now += seconds * 1'000'000;
+    while (journal.sweep(now, 100)) continue;
+  }
+  [[nodiscard]] channel::Totals totals() const { return journal.listing().totals(); }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(ShortOfMemory, "appends keep the history within its share of the memory, and readers learn of it") {
+  allowHistory(100'000);
+  publishLarge("a", 50);
+  CHECK(totals().evictable <= 100'000);
+  CHECK(totals().lost.by_memory == 50 - totals().events);
+  CHECK(journal.budget() == 100'000);
+  positions({join("a")}, 1);
+  CHECK(answer.lost);
+}
+
+TEST_CASE_FIXTURE(ShortOfMemory, "a smaller share takes effect in the next sweep, and survives a reload") {
+  publishLarge("a", 50);
+  allowHistory(100'000);
+  journal.setLimits({});
+  sweepAfter(1);
+  CHECK(totals().evictable <= 100'000);
+  CHECK(totals().events > 5);
+}
+
+TEST_CASE_FIXTURE(ShortOfMemory, "a flood in one channel does not evict what another's subscribers have yet to read") {
+  auto* quiet = join("quiet");
+  for (const char* flooded : {"unread", "read"}) {
+    if (flooded == std::string_view("read")) join(flooded);
+    allowHistory(100'000);
+    const auto position = publish("quiet");
+    publishLarge(flooded, 50);
+    CHECK(positions({quiet}, position - 1) == test::Positions{position});
+    CHECK(totals().evictable <= 100'000);
+  }
+}
+
+TEST_CASE_FIXTURE(ShortOfMemory, "channels that are used once do not accumulate") {
+  auto* subscribed = join("subscribed");
+  allowHistory(100'000);
+  for (int i = 0; i < 10'000; ++i) {
+    now += 10'000;
+    REQUIRE(publish("once/" + std::to_string(i)) != 0);
+  }
+  CHECK(totals().channels < 200);
+  CHECK(totals().events > 0);
+  CHECK(join("subscribed") == subscribed);
+}
+
+TEST_CASE_FIXTURE(ShortOfMemory, "a node that accepts no runs says that memory is the reason") {
+  journal.setShares({.accepts_runs = false});
+  CHECK(journal.runs().state("a").headroom == channel::Headroom::NoMemory);
+}

@@ -1,0 +1,93 @@
+#include "memory/budget.h"
+
+#include <doctest/doctest.h>
+
+#include "support/fake_memory.h"
+
+using namespace sse;
+using memory::Pressure;
+using test::FakeMemory;
+using test::kMiB;
+
+TEST_CASE("the pressure rises with the usage, and falls a little later") {
+  FakeMemory node(100 * kMiB);
+  const auto at = [&](std::size_t percent) {
+    node.fillTo(percent);
+    return node.budget.pressure();
+  };
+  CHECK(at(82) == Pressure::None);
+  CHECK(at(83) == Pressure::RejectStreams);
+  CHECK(at(86) == Pressure::CloseStalled);
+  CHECK(at(88) == Pressure::EvictHistory);
+  CHECK(at(91) == Pressure::RejectState);
+  CHECK(at(96) == Pressure::MoveStreams);
+  CHECK(at(90) == Pressure::RejectState);
+  CHECK(at(82) == Pressure::RejectStreams);
+  CHECK(at(81) == Pressure::None);
+}
+
+TEST_CASE("connections count with the kernel's memory") {
+  FakeMemory node(100 * kMiB);
+  node.budget.addConnections(1000);
+  CHECK(node.budget.used() == 1000 * memory::Budget::kSocketBytes);
+}
+
+TEST_CASE("socket queues can close stalled connections, but never evict history") {
+  FakeMemory node(100 * kMiB);
+  node.fillTo(50);
+  node.budget.addQueued(48 * kMiB);
+  CHECK(node.budget.pressure() == Pressure::CloseStalled);
+  CHECK(node.budget.hasRoom(10 * kMiB, Pressure::RejectState));
+}
+
+TEST_CASE("socket queues keep some room on a full node") {
+  FakeMemory node(100 * kMiB);
+  node.fillTo(50);
+  CHECK(node.budget.queueLimit() == 41 * kMiB);
+  node.fillTo(95);
+  CHECK(node.budget.queueLimit() == 3 * kMiB);
+}
+
+TEST_CASE("a burst is noticed without waiting for the periodic sample") {
+  FakeMemory node(100 * kMiB);
+  node.fillTo(80);
+  while (node.budget.pressure() == Pressure::None) {
+    node.resident += 40'000;
+    node.budget.noteGrowth(40'000);
+    REQUIRE(node.resident < 84 * kMiB);
+  }
+}
+
+TEST_CASE("the retry delay grows with the number of rejected clients, up to a maximum, and then recovers") {
+  FakeMemory node;
+  const Clock::time_point now{std::chrono::hours(1)};
+  const auto after = [&](int clients) {
+    Duration delay{};
+    while (clients-- > 0) delay = node.budget.nextRetryDelay(now);
+    return delay;
+  };
+  CHECK(after(1) == Duration(5'000));
+  CHECK(after(1'000) == Duration(15'000));
+  CHECK(after(100'000) == Duration(40'000));
+  CHECK(node.budget.nextRetryDelay(now + Duration(60'000)) == Duration(5'000));
+}
+
+TEST_CASE("the buffer budget follows from the limit, whatever the number of loops, and shrinks under pressure") {
+  CHECK(FakeMemory(16'000 * kMiB, 63).budget.buffers().limit() == 128 * kMiB);
+  FakeMemory node(96 * kMiB, 63);
+  CHECK(node.budget.buffers().limit() == 12 * kMiB);
+  node.fillTo(87);
+  CHECK(node.budget.buffers().limit() == 3 * kMiB);
+}
+
+TEST_CASE("responses get shorter as the buffer budget fills") {
+  FakeMemory node;
+  auto& buffers = node.budget.buffers();
+  CHECK(buffers.responseSize() > kMiB);
+  {
+    const memory::Charge polls(buffers, memory::Use::Poll, 95 * kMiB);
+    CHECK(buffers.responseSize() == kMiB / 8);
+    CHECK(buffers.acceptsWork());
+  }
+  CHECK(buffers.used() == 0);
+}
