@@ -20,6 +20,9 @@ constexpr std::size_t kReleasePercent = 75;
 constexpr Duration kMinReleaseInterval{500};
 /// Releasing can take long with a large heap, and blocks allocations. It gets at most this fraction of the time.
 constexpr int kReleaseTimeFraction = 20;
+/// The free memory that the heaps of all threads together may keep, so that it does not grow with the number of cores.
+constexpr std::size_t kKeptFreePercent = 6;
+constexpr std::size_t kOtherThreads = 4;
 /// A closed stream's memory is free only when its connection has closed, too.
 constexpr Duration kShedInterval{500};
 constexpr Duration kWarnInterval{60'000};
@@ -56,6 +59,8 @@ void MemoryMonitor::configure(const setup::MemorySettings& settings) {
   settings_ = settings;
   parts_.budget.setLimit(settings.limit);
   parts_.budget.buffers().setSize(settings.buffers);
+  memory::limitFreeMemoryPerThread(percentOf(settings.limit, kKeptFreePercent) /
+                                   (parts_.budget.loops() + kOtherThreads));
 }
 
 void MemoryMonitor::start() {

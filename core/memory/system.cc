@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <charconv>
 #include <cstdint>
 #include <fcntl.h>
@@ -76,6 +77,20 @@ std::size_t ResidentMemory::read() const {
 void releaseFreeMemory() {
 #ifdef __GLIBC__
   ::malloc_trim(0);
+#endif
+}
+
+void limitFreeMemoryPerThread([[maybe_unused]] std::size_t bytes) {
+#ifdef __GLIBC__
+  // These are the bounds within which glibc adjusts both thresholds until one of them is set.
+  constexpr std::size_t kMinThreshold = 128 << 10;
+  constexpr std::size_t kMaxThreshold = 32 << 20;
+  static std::atomic<bool> is_set{false};
+  if (bytes >= 2 * kMaxThreshold && !is_set) return;
+  is_set = true;
+  const auto threshold = static_cast<int>(std::clamp(bytes, kMinThreshold, kMaxThreshold));
+  ::mallopt(M_TRIM_THRESHOLD, threshold);
+  ::mallopt(M_MMAP_THRESHOLD, threshold);
 #endif
 }
 

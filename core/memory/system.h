@@ -32,4 +32,8 @@ class ResidentMemory {
 /// Returns the allocator's free pages to the operating system. Threads that allocate may wait meanwhile. [any]
 void releaseFreeMemory();
 
+/// Limits the free memory that each thread's heap keeps at its end, which `releaseFreeMemory` cannot return. By
+/// default, glibc keeps up to twice the largest block that was ever freed. It applies to the whole process. [any]
+void limitFreeMemoryPerThread(std::size_t bytes);
+
 }  // namespace sse::memory
