@@ -203,7 +203,7 @@ refused({
     /resources\.limits\.memory: .*config\.history\.budget, 1GiB/,
   ],
   'less memory than history and a node': [
-    { resources: { limits: { memory: '305Mi' } } },
+    { resources: { limits: { memory: '305Mi' } }, config: { history: { budget: '256MiB' } } },
     /resources\.limits\.memory: .*config\.history\.budget, 256MiB, .*50 MiB/,
   ],
   'too little time to drain': [{ terminationGracePeriodSeconds: 20 }, /GracePeriodSeconds: 20 s .*40 s/],
