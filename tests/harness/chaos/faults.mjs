@@ -1,6 +1,7 @@
 // The faults of nodes, networks and readers. Each function returns when the cause of its fault is gone.
 import net from 'node:net';
 import { misfortunes } from '../chaos.mjs';
+import { setMemoryLimit, usageAt } from '../memory_pressure.mjs';
 import { pause } from '../wait.mjs';
 import { publishBulk } from './features/bulk_values.mjs';
 import { exclusively, isReadyAndConnected, markIsolated, respawn, terminate } from './processes.mjs';
@@ -38,6 +39,19 @@ async function stuckReaders(world, { node, ms }) {
   await eventually('the readers are served', () => sockets.every(isServed), 3000).catch(() => {});
   await pause(ms);
   for (const socket of sockets) socket.destroy();
+}
+
+/** Takes the node through all levels of memory pressure, by lowering its limit. Other signals wait until it is over. */
+function fullMemory(world, { node, ms }) {
+  const levels = Object.values(usageAt);
+  return exclusively(node, async () => {
+    for (const usage of levels) {
+      const { memory } = await eventually(`${node.name} reports its memory`, () => node.status());
+      await setMemoryLimit(node, Math.round(memory.used_bytes / usage));
+      await pause(ms / levels.length);
+    }
+    await setMemoryLimit(node, undefined);
+  });
 }
 
 /**
@@ -90,6 +104,7 @@ export const nodeFaults = {
   /** The node's cable is pulled, so clients cannot reach it either. */
   disconnect: (world, { node, ms }) => exclusively(node.on, () => (markIsolated(node), misfortunes.cut(node, ms))),
   stuckReaders,
+  fullMemory,
   rollingUpgrade,
   slowRollingUpgrade,
   switchToBatches,

@@ -95,6 +95,19 @@ const table = {
     evicts: true,
     groups: [[{ kind: 'slowRollingUpgrade' }]],
   },
+  'full-memory': {
+    title: 'nodes that are short of memory lose nothing silently, also while their peer is down',
+    transport: 'relay',
+    evicts: true,
+    groups: [
+      [
+        { kind: 'fullMemory', node: 0, ms: 10_000 },
+        { kind: 'stuckReaders', node: 0, ms: 3000, delayMs: 0 },
+        { kind: 'fullMemory', node: 1, ms: 5000, delayMs: 2000 },
+        { kind: 'kill', node: 2, ms: 1500, delayMs: 4000 },
+      ],
+    ],
+  },
   'paused-node': {
     title: 'requests that waited at a paused node do not undo later changes',
     transport: 'relay',

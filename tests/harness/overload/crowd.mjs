@@ -21,7 +21,8 @@ export default class Crowd {
   /** @type {Set<User>} */
   #users = new Set();
   #nextId = 0;
-  #queue = [];
+  /** First attempts go ahead of retries, which could otherwise use up all the time of this process. */
+  #queues = { arrivals: [], retries: [] };
   #attempts = 0;
   /** By node name: how often each result of `User.connect` has occurred. */
   #outcomes;
@@ -50,7 +51,7 @@ export default class Crowd {
       const claims = { sub: `${id}`, profile: profileClaim, sse: { subscribe: [sharedChannel, privateChannel(id)] } };
       const user = new User(id, await signer.token(claims, tokenSeconds));
       this.#users.add(user);
-      await this.#enqueue(user, retry ? maxAttemptsPerUser : 1);
+      await this.#enqueue(this.#queues.arrivals, user, retry ? maxAttemptsPerUser : 1);
     });
     await Promise.all(firstAttempts);
     return this.#nextId;
@@ -84,16 +85,17 @@ export default class Crowd {
     return describeFindings(checkUsers(users, publishes, cluster));
   }
 
-  #enqueue(user, attemptsLeft) {
+  #enqueue(queue, user, attemptsLeft) {
     return new Promise((done) => {
-      this.#queue.push({ user, attemptsLeft, done });
+      queue.push({ user, attemptsLeft, done });
       this.#startAttempts();
     });
   }
 
   #startAttempts() {
-    while (this.#attempts < maxConcurrentAttempts && this.#queue.length > 0) {
-      const { user, attemptsLeft, done } = this.#queue.shift();
+    const { arrivals, retries } = this.#queues;
+    while (this.#attempts < maxConcurrentAttempts && arrivals.length + retries.length > 0) {
+      const { user, attemptsLeft, done } = arrivals.shift() ?? retries.shift();
       if (this.#users.has(user)) this.#attempt(user, attemptsLeft).then(done);
       else done();
     }
@@ -103,7 +105,7 @@ export default class Crowd {
     const target = this.#routes[Math.floor(Math.random() * this.#routes.length)];
     this.#attempts += 1;
     const outcome = await user.connect(target, () => {
-      if (attemptsLeft > 1) pause(user.retryMs).then(() => this.#enqueue(user, attemptsLeft - 1));
+      if (attemptsLeft > 1) pause(user.retryMs).then(() => this.#enqueue(this.#queues.retries, user, attemptsLeft - 1));
     });
     const outcomes = this.#outcomes[target.name];
     outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;

@@ -9,8 +9,8 @@ import { Load } from './load.mjs';
 const pollersPerMiB = 1.5;
 const historyEvents = 900;
 const data = 'x'.repeat(950);
-/** A response of this size does not fit into the socket buffers, so the node has to keep some of it. */
-const largeResponseBytes = 500_000;
+/** A node shortens its responses when it is short of memory, but not below this size. */
+const largeResponseBytes = 16_000;
 const holdMs = 20_000;
 
 const channelOf = (target) => `polled/${target.name}`;
@@ -40,7 +40,7 @@ export default class SlowPolls extends Load {
   }
 
   tookEffect(counts) {
-    return counts['poll 200'] >= this.#pollers / 2 && counts['large responses'] >= 1;
+    return counts['poll 200'] >= this.#pollers / 2 && counts['large responses'] >= this.#pollers / 4;
   }
 
   async #poll(target, path) {
