@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import net from 'node:net';
 import { call, ndjson, publish, text } from '../../harness/http.mjs';
 import { connect, request } from '../../harness/http2.mjs';
-import { MiB, limitedCount } from '../../harness/memory_pressure.mjs';
+import { limitedCount } from '../../harness/memory_pressure.mjs';
 import { isSanitized } from '../../harness/request_costs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { many, peakMemory } from '../../harness/tenants.mjs';

@@ -14,8 +14,10 @@ export default class GrowingValues extends Load {
     this.repeat(4, async () => {
       const values = Array.from({ length: valuesPerBatch }, () => ({ channel: `table/${this.#nextValue++}`, data }));
       const body = values.map((value) => JSON.stringify(value)).join('\n');
-      const { status } = await send(target, 'POST', '/publish', { headers: ndjson, body, agent });
-      this.count(target, `batch ${status}`);
+      const response = await send(target, 'POST', '/publish', { headers: ndjson, body, agent });
+      // The response to a batch has a status for each line.
+      const hasRejectedLine = response.status === 207 && response.body.includes('"status":503');
+      this.count(target, `batch ${hasRejectedLine ? 503 : response.status}`);
     });
   }
 
