@@ -60,7 +60,7 @@ inline constexpr std::array kOptions = std::to_array<Option>({
      .type = OptionType::Size,
      .default_text = nullptr,
      .help = "memory limit for the state of all runs and Durable Streams, excluding their events; defaults to the "
-             "value of history.budget",
+             "value of history.budget, or less if limits.memory leaves no room for that",
      .min = 64 << 10,
      .reload = true},
     {.key = "stream.backlog_events",

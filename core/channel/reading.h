@@ -142,6 +142,7 @@ struct RunCounts {
   std::size_t growing = 0;
   std::size_t written = 0;  ///< of these, those that are not made of Edits, and so may be lost
   std::size_t ended = 0;
+  std::size_t states = 0;               ///< channels with a LocalRunState, which includes deleted ones
   std::size_t state_bytes = 0;          ///< memory of those that grow or are made of Edits, besides their events
   std::array<std::uint64_t, 4> ends{};  ///< since the start, by Ending
   std::uint64_t left_out = 0;           ///< marks that did not count, since the start

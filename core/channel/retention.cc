@@ -140,9 +140,22 @@ void Retention::enforce(StoredLog& log) {
   }
   // An append evicts about its own size. If the share has shrunk by more, sweeps do the rest in slices.
   if (!exceedsMemory() || store_.newest() == nullptr) return;
-  const std::size_t until = store_.bytes() - std::min(store_.bytes(), 2 * store_.newest()->footprint());
-  while (store_.bytes() > until && evictEventForMemory()) {
-  }
+  constexpr std::size_t kBytesPerStep = 16;
+  const auto held = [this] { return store_.bytes() + unfreedBytes(); };
+  const std::size_t size = store_.newest()->footprint();
+  const std::size_t until = held() - std::min(held(), 2 * size);
+  std::size_t steps = size / kBytesPerStep;
+  while (steps > 0 && held() > until && evictEventForMemory()) --steps;
+}
+
+std::size_t Retention::evictableBytes() const {
+  constexpr std::size_t kChannelBytes = 512;
+  constexpr std::size_t kRecordBytes = 1024;
+  const auto beyond = [](std::size_t count, std::size_t others) { return count - std::min(count, others); };
+  // These are in RunCounts::state_bytes instead.
+  const std::size_t living = edited_.size() + runs.written;
+  return store_.bytes() + beyond(store_.idle.channels(), living) * kChannelBytes +
+         beyond(runs.states, living) * kRecordBytes;
 }
 
 bool Retention::evictEventForMemory() {
@@ -468,6 +481,7 @@ void Retention::forgetRun(StoredLog& log) {
   log.growth->erase(0, 0);
   updateRunState(log);
   log.growth.reset();
+  --runs.states;
 }
 
 /// Returns the run's next deadline: when its writer times out or, once it has ended, when its events expire or, after

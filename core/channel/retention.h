@@ -96,14 +96,16 @@ class Retention {
     setShares(std::exchange(limits_, limits).memory);
     policies_.take(limits);
   }
-  void setShares(const memory::Shares& shares) { limits_.memory = shares; }
+  void setShares(const memory::Shares& shares) {
+    limits_.memory = shares;
+    unfreed_before_ = store_.unfreedBytes();
+  }
   /// Returns how many bytes of events the journal keeps now.
   [[nodiscard]] std::size_t budget() const { return std::min(limits_.budget, limits_.memory.history); }
-  /// Returns the memory of the events, and of the channels without readers.
-  [[nodiscard]] std::size_t evictableBytes() const {
-    constexpr std::size_t kChannelBytes = 512;
-    return store_.bytes() + store_.idle.channels() * kChannelBytes;
-  }
+  /// Returns the limit for RunCounts::state_bytes now.
+  [[nodiscard]] std::size_t stateBudget() const { return std::min(limits_.state_budget, limits_.memory.run_state); }
+  /// Returns the memory of the events, of the channels without readers, and of the records of ended or deleted runs.
+  [[nodiscard]] std::size_t evictableBytes() const;
   [[nodiscard]] const Limits& limits() const { return limits_; }
   [[nodiscard]] const Policy& policyOf(const StoredLog& log) const { return policies_.of(log); }
   /// Advances the clock that `latest` returns to `now_us`. The clock never moves backward.
@@ -186,7 +188,9 @@ class Retention {
   std::size_t enforce(StoredLog& log, std::size_t most);
   bool makeRoom();
   [[nodiscard]] const Entry* oldestOfEndedRuns();
-  [[nodiscard]] bool exceedsMemory() const { return evictableBytes() > limits_.memory.history; }
+  /// Evicting an entry that is still in use frees nothing, so it counts until the next measurement sets a new share.
+  [[nodiscard]] std::size_t unfreedBytes() const { return store_.unfreedBytes() - unfreed_before_; }
+  [[nodiscard]] bool exceedsMemory() const { return evictableBytes() + unfreedBytes() > limits_.memory.history; }
   /// Each of these does one step toward memory::Shares::history, and returns false if there is none to do.
   bool evictEventForMemory();
   bool evictChannelForMemory();
@@ -207,6 +211,7 @@ class Retention {
   const Tag own_;
   Store& store_;
   Limits limits_;
+  std::uint64_t unfreed_before_ = 0;  ///< Store::unfreedBytes when the shares were set
   Policies policies_;
   AgeOrder ages_;
   DeletedEntries deleted_;

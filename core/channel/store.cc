@@ -195,6 +195,7 @@ EntryRef Store::unlink(Entry& entry) {
   (entry.newer_ != nullptr ? entry.newer_->older_ : newest_) = entry.older_;
   bytes_ -= entry.footprint();
   if (entry.of_run_) run_bytes_ -= entry.footprint();
+  if (entry.references_.load(std::memory_order_relaxed) > 1) unfreed_bytes_ += entry.footprint();
   --events_;
   entry.log_ = nullptr;
   return EntryRef::adopt(&entry);

@@ -173,6 +173,8 @@ class Store {
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   /// The part of `bytes()` that was appended to channels with a run, excluding Ends and runs of Edits.
   [[nodiscard]] std::size_t runBytes() const { return run_bytes_; }
+  /// Returns the total size of all removed entries that were still in use then, such as current values.
+  [[nodiscard]] std::uint64_t unfreedBytes() const { return unfreed_bytes_; }
   [[nodiscard]] std::size_t events() const { return events_; }
 
  private:
@@ -198,6 +200,7 @@ class Store {
   PublisherIds publisher_ids_;
   std::size_t bytes_ = 0;
   std::size_t run_bytes_ = 0;
+  std::uint64_t unfreed_bytes_ = 0;
   std::size_t events_ = 0;
   std::uint64_t appended_ = 0;  ///< total number of entries ever appended
   std::vector<EntryRef> removed_;

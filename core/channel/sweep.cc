@@ -163,7 +163,7 @@ std::size_t Retention::Sweep::sweepState(std::size_t max) {
   std::size_t done = 0;
   for (auto next = owner_.edited_.begin(); next != owner_.edited_.end() && done < max && owner_.log_begins > 0;
        ++done) {
-    if (owner_.runs.state_bytes <= owner_.limits_.state_budget / 4 * 3) break;
+    if (owner_.runs.state_bytes <= owner_.stateBudget() / 4 * 3) break;
     StoredLog& log = *next++->second;
     if (log.loops.readers != 0) continue;
     done += std::min<std::size_t>(log.size(), max - done - 1);

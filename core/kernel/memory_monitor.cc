@@ -23,6 +23,8 @@ constexpr int kReleaseTimeFraction = 20;
 /// The free memory that the heaps of all threads together may keep, so that it does not grow with the number of cores.
 constexpr std::size_t kKeptFreePercent = 6;
 constexpr std::size_t kOtherThreads = 4;
+/// A transport with an event log fills its caches and buffers only after the start. SQLite's page cache has this size.
+constexpr std::size_t kStorageBytes = 16 << 20;
 /// A closed stream's memory is free only when its connection has closed, too.
 constexpr Duration kShedInterval{500};
 constexpr Duration kWarnInterval{60'000};
@@ -74,6 +76,7 @@ void MemoryMonitor::tick() {
   parts_.budget.sample();
   const bool is_exact = releaseIfDue();
   if (is_exact && parts_.budget.pressure() == Pressure::MoveStreams) shedStreams();
+  parts_.budget.noteStreams(parts_.count_streams());
   shareWithJournal(is_exact);
   report();
 }
@@ -98,18 +101,22 @@ void MemoryMonitor::shareWithJournal(bool is_exact) {
   auto& journal = parts_.replica.journal();
   const auto history = journal.listing().totals();
   const auto values = journal.values() != nullptr ? journal.values()->totals() : channel::CurrentValues::Totals();
-  const auto shares = memory::sharesOf({.limit = budget.limit(),
-                                        .at_start = used_at_start_,
-                                        .used = budget.usedWithoutQueues(),
-                                        .history = history.evictable,
-                                        .values = values.bytes,
-                                        .pressure = budget.pressure(),
-                                        .is_exact = is_exact,
-                                        .has_history_budget = settings_.has_history_budget,
-                                        .has_values_budget = settings_.has_values_budget});
+  const auto shares =
+      memory::sharesOf({.limit = budget.limit(),
+                        .at_start = used_at_start_ + (parts_.replica.log() != nullptr ? kStorageBytes : 0),
+                        .used = budget.usedWithoutQueues(),
+                        .history = history.evictable,
+                        .values = values.bytes,
+                        .run_state = history.runs.state_bytes,
+                        .pressure = budget.pressure(),
+                        .is_exact = is_exact,
+                        .awaits_values = journal.values() != nullptr && !journal.values()->isServing(),
+                        .has_history_budget = settings_.has_history_budget,
+                        .has_values_budget = settings_.has_values_budget,
+                        .has_state_budget = settings_.has_state_budget});
   journal.setShares(shares);
   if (history.evictable > shares.history) parts_.replica.sweep();
-  journal_bytes_ = history.evictable + values.bytes;
+  journal_bytes_ = history.evictable + values.bytes + history.runs.state_bytes;
   if (auto* log = parts_.replica.log()) {
     const bool is_short = budget.pressure() >= Pressure::RejectState;
     log->appends().limitBytes(is_short ? budget.buffers().limit() : budget.buffers().size());

@@ -25,6 +25,7 @@ class MemoryMonitor {
     Loop& control;
     Logger& log;
     Metrics& metrics;
+    std::function<std::size_t()> count_streams;
     std::function<void(std::size_t percent)> shed_streams;  ///< closes that share of the streams on every loop
   };
   explicit MemoryMonitor(Parts parts);
@@ -52,7 +53,7 @@ class MemoryMonitor {
   setup::MemorySettings settings_;
   std::size_t used_at_start_ = 0;
   std::size_t used_after_release_ = 0;
-  std::size_t journal_bytes_ = 0;  ///< history and values, at the last tick
+  std::size_t journal_bytes_ = 0;  ///< history, values and the state of runs, at the last tick
   std::uint64_t values_rejected_ = 0;
   Clock::time_point release_at_;
   Clock::time_point shed_at_;

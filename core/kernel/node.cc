@@ -174,7 +174,10 @@ MemoryMonitor::Parts Node::memoryParts() {
   const auto shed = [this](std::size_t percent) {
     loops_.onEach([percent](NodeLoop& each) { each.streamer.shed(percent); });
   };
-  return {memory_, replica_, control_.loop(), *log_, parts_.metrics, shed};
+  const auto count = [this] {
+    return static_cast<std::size_t>(std::max<std::int64_t>(loops_.streams().subscribers.value(), 0));
+  };
+  return {memory_, replica_, control_.loop(), *log_, parts_.metrics, count, shed};
 }
 
 ReadinessCheck::Parts Node::readinessParts() {

@@ -10,6 +10,9 @@ constexpr std::size_t kSamplesPerLimit = 256;
 /// Socket queues may always use this share of the limit, so that events flow however full the node is.
 constexpr std::size_t kMinQueuePercent = 3;
 
+/// Not all free memory can be reused, so a node is refilled only to this share of the streams that it has held.
+constexpr std::size_t kRefillPercent = 90;
+
 constexpr Duration kMinRetryDelay{5'000};
 constexpr Duration kMaxRetryDelay{40'000};
 /// Rejected clients are scheduled to return at this interval, which keeps their handshakes to about a tenth of a core.
@@ -62,6 +65,18 @@ std::size_t Budget::queued() const { return atLeastZero(queued_); }
 bool Budget::hasRoom(std::size_t bytes, Pressure level) const {
   const std::size_t counted = level >= Pressure::EvictHistory ? usedWithoutQueues() : used();
   return pressure() < level && counted + bytes < percentOf(limit(), thresholdOf(level));
+}
+
+void Budget::noteStreams(std::size_t count) {
+  max_streams_ = pressure() == Pressure::None ? count : std::max(max_streams_, count);
+  const std::size_t refilled = max_streams_ * kRefillPercent / 100;
+  vacancies_.store(static_cast<std::int64_t>(refilled) - static_cast<std::int64_t>(count), std::memory_order_relaxed);
+}
+
+/// If something else has taken the memory meanwhile, the usage rises, and this stops short of the next level.
+bool Budget::takeVacancy() {
+  return hasRoom(percentOf(limit(), kHysteresis), Pressure::CloseStalled) &&
+         vacancies_.fetch_sub(1, std::memory_order_relaxed) > 0;
 }
 
 std::size_t Budget::queueLimit() const {

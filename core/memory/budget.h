@@ -73,6 +73,12 @@ class Budget {
   /// Returns how much memory all socket queues together may use.
   [[nodiscard]] std::size_t queueLimit() const;
 
+  /// Reports the number of open streams. [one thread]
+  void noteStreams(std::size_t count);
+  /// Returns true if a new stream may take the place of one that has left a full node. Streams free their memory in
+  /// scattered pieces, which new ones can reuse, but which do not lower the resident memory.
+  [[nodiscard]] bool takeVacancy();
+
   /// Returns how long a client that has been rejected for lack of memory should wait, before jitter. The delay grows
   /// with the number of such clients, because each of their attempts can cost a TLS handshake.
   [[nodiscard]] Duration nextRetryDelay(Clock::time_point now);
@@ -94,6 +100,8 @@ class Budget {
   std::atomic<std::int64_t> connections_{0};
   std::atomic<std::int64_t> queued_{0};
   std::atomic<Clock::time_point> retries_booked_until_{};
+  std::size_t max_streams_ = 0;  ///< since the node last had no pressure
+  std::atomic<std::int64_t> vacancies_{0};
 };
 
 }  // namespace sse::memory

@@ -100,7 +100,8 @@ void BufferList::drop(const Item& item) {
 
 void BufferList::tick() {
   while (hasOlder(State::Reserved, kReservationTime)) move(orderOf(State::Reserved).begin(), State::Request);
-  while (hasOlder(State::Waiting, kMaxWait)) drop(orderOf(State::Waiting).front());
+  const Duration max_wait = memory_.pressure() >= Pressure::CloseStalled ? kMaxWaitWhenFull : kMaxWait;
+  while (hasOlder(State::Waiting, max_wait)) drop(orderOf(State::Waiting).front());
   while (budget_.isShort()) {
     const State larger = response_bytes_ > request_bytes_ ? State::Response : State::Request;
     if (!hasOlder(larger, kStaleTime)) break;

@@ -26,6 +26,8 @@ class BufferList {
 
   static constexpr Duration kReservationTime{1'000};
   static constexpr Duration kMaxWait{10'000};
+  /// Applies from Pressure::CloseStalled on, so that the client gets a response before its unread socket is reset.
+  static constexpr Duration kMaxWaitWhenFull{4'000};
   /// While the budget is short, a buffer is dropped after this time without progress.
   static constexpr Duration kStaleTime{2'000};
 

@@ -16,38 +16,47 @@ constexpr std::size_t kMinHistoryPercent = 2;
 constexpr std::size_t kHistoryFraction = 2;
 constexpr std::size_t kValuesFraction = 4;
 
-/// Returns the size to which `current` may grow, or must shrink, for the usage to stay at `percent` of the limit.
-std::size_t sizeAt(const Usage& usage, std::size_t percent, std::size_t current, std::size_t fraction) {
-  const std::size_t ceiling = percentOf(usage.limit, percent);
+/// Subtracts, but not below zero.
+std::size_t minus(std::size_t bytes, std::size_t others) { return bytes - std::min(bytes, others); }
+
+/// Returns the size to which `current` may grow, or must shrink, for the usage to stay at `ceiling`.
+std::size_t sizeAt(const Usage& usage, std::size_t ceiling, std::size_t current, std::size_t fraction) {
   if (usage.used < ceiling) return current + (ceiling - usage.used) / fraction;
-  return current - std::min(current, usage.used - ceiling);
+  return minus(current, usage.used - ceiling);
 }
 
 }  // namespace
 
 std::size_t usableMemory(std::size_t limit, std::size_t at_start) {
-  const std::size_t ceiling = percentOf(limit, kSurplusPercent);
-  return ceiling - std::min(ceiling, at_start);
+  return minus(percentOf(limit, kSurplusPercent), at_start);
 }
 
 Shares sharesOf(const Usage& usage) {
   const std::size_t usable = usableMemory(usage.limit, usage.at_start);
-  const std::size_t third = (usable - std::min(usable, usage.values)) / 3;
-  const auto history_at = [&](std::size_t percent) {
-    const std::size_t size = sizeAt(usage, percent, usage.history, kHistoryFraction);
+  const std::size_t third = minus(usable, usage.values + usage.run_state) / 3;
+  const auto bytes_at = [&](Pressure level) { return percentOf(usage.limit, thresholdOf(level)); };
+  const auto history_at = [&](std::size_t ceiling) {
+    const std::size_t size = sizeAt(usage, ceiling, usage.history, kHistoryFraction);
     return usage.is_exact ? size : std::max(size, usage.history);
   };
-  const auto values_at = [&](std::size_t percent) { return sizeAt(usage, percent, usage.values, kValuesFraction); };
 
   Shares shares;
-  const std::size_t history = std::max(usage.has_history_budget ? 2 * third : third, history_at(kSurplusPercent));
+  const std::size_t history =
+      std::max(usage.has_history_budget ? 2 * third : third, history_at(percentOf(usage.limit, kSurplusPercent)));
   shares.min_history = percentOf(usage.limit, kMinHistoryPercent);
-  shares.history = std::max(std::min(history, history_at(thresholdOf(Pressure::EvictHistory))), shares.min_history);
-  const std::size_t values = usage.has_values_budget ? usage.limit : usable / 4 * 3;
-  constexpr std::size_t kValuesPercent = thresholdOf(Pressure::RejectState);
-  shares.new_values = std::min(values, values_at(kValuesPercent));
+  shares.history = std::max(std::min(history, history_at(bytes_at(Pressure::EvictHistory))), shares.min_history);
+
+  const std::size_t permanent = usable / 4 * 3;
+  if (usage.awaits_values) shares.history = std::min(shares.history, std::max(usable - permanent, shares.min_history));
+  const std::size_t values = usage.has_values_budget ? usage.limit : minus(permanent, usage.run_state);
+  // Values pass the threshold for history only while there is history left that they can displace.
+  const std::size_t ceiling = std::min(bytes_at(Pressure::EvictHistory) + minus(usage.history, shares.min_history),
+                                       bytes_at(Pressure::RejectState));
+  const std::size_t growth = percentOf(usage.limit, kLargerValuesPercent);
+  shares.new_values = std::min(values, sizeAt(usage, ceiling, usage.values, kValuesFraction));
   shares.larger_values =
-      std::min(values + percentOf(usage.limit, kLargerValuesPercent), values_at(kValuesPercent + kLargerValuesPercent));
+      std::min(values + growth, sizeAt(usage, bytes_at(Pressure::RejectState) + growth, usage.values, kValuesFraction));
+  if (!usage.has_state_budget) shares.run_state = std::clamp(minus(permanent, usage.values), usable / 8, usable / 2);
   shares.keys = usage.limit / 8;
   shares.accepts_runs = usage.pressure < Pressure::RejectState;
   return shares;

@@ -14,6 +14,7 @@ struct Shares {
   std::size_t min_history = 0;           ///< events are never evicted below this size
   std::size_t new_values = SIZE_MAX;     ///< a new value is rejected if all values would then exceed this size
   std::size_t larger_values = SIZE_MAX;  ///< the same for a value that grows, so that a counter can gain a digit
+  std::size_t run_state = SIZE_MAX;      ///< the state of open runs and Durable Streams
   std::size_t keys = SIZE_MAX;           ///< remembered idempotency keys
   bool accepts_runs = true;
 };
@@ -21,21 +22,24 @@ struct Shares {
 /// The inputs of `sharesOf`, in bytes.
 struct Usage {
   std::size_t limit = 0;
-  std::size_t at_start = 0;  ///< the usage of the empty node
+  std::size_t at_start = 0;  ///< the usage of the empty node, with room for its storage's buffers
   std::size_t used = 0;      ///< without socket queues
   std::size_t history = 0;
   std::size_t values = 0;
+  std::size_t run_state = 0;
   Pressure pressure = Pressure::None;
   /// The allocator has just released its free memory. Otherwise `used` may include history that is already evicted.
   bool is_exact = false;
+  bool awaits_values = false;       ///< the values have yet to be loaded from storage, whatever their size
   bool has_history_budget = false;  ///< the operator has set `history.budget`
   bool has_values_budget = false;   ///< the operator has set `latest.budget`
+  bool has_state_budget = false;    ///< the operator has set `grow.state_budget`
 };
 
 /// Divides the free memory. History and values grow until their level of Pressure, but they must not lock subscribers
 /// out permanently. History beyond a third of the usable memory, or two thirds with `history.budget`, is therefore
-/// evicted before the node rejects streams. Values are never evicted, so without `latest.budget` they get at most three
-/// quarters. [any]
+/// evicted before the node rejects streams. Values and the state of runs cannot be evicted, so without budgets of their
+/// own they get about three quarters together. [any]
 [[nodiscard]] Shares sharesOf(const Usage& usage);
 
 /// Returns the memory that history, values and streams can use together before the node rejects streams. [any]

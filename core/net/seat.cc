@@ -52,7 +52,7 @@ Seat::Shortage Seat::admitStream() {
   if (memory::Budget* memory = admission.memory_) {
     memory->noteGrowth(kStreamBytes);
     const auto level = state_.has_subscribed ? memory::Pressure::CloseStalled : memory::Pressure::RejectStreams;
-    if (memory->pressure() >= level) return Shortage::Memory;
+    if (memory->pressure() >= level && !memory->takeVacancy()) return Shortage::Memory;
   }
   state_.is_over_limit = false;
   state_.has_subscribed = true;

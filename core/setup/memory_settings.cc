@@ -69,6 +69,7 @@ MemorySettings MemorySettings::from(const config::Values& values, const Machine&
                           : std::min(kMaxLookupBudget, out.default_buffers / 4 / machine.loops);
   out.has_history_budget = isConfigured(values, "history.budget");
   out.has_values_budget = isConfigured(values, "latest.budget");
+  out.has_state_budget = isConfigured(values, "grow.state_budget");
   return out;
 }
 

@@ -26,6 +26,7 @@ struct MemorySettings {
   std::size_t lookup_budget = 0;     ///< `stream.lookup_budget`, per loop
   bool has_history_budget = false;   ///< the operator has set `history.budget`
   bool has_values_budget = false;    ///< the operator has set `latest.budget`
+  bool has_state_budget = false;     ///< the operator has set `grow.state_budget`
 
   /// [any]
   static MemorySettings from(const config::Values& values, const Machine& machine);

@@ -48,6 +48,7 @@ bool mayResumeAtStaleOffset(const Run& run, const WriterMark& mark, std::uint64_
 LocalRunState& MarkIntake::runStateOf(StoredLog& log) {
   if (log.growth) return *log.growth;
   log.growth = std::make_unique<LocalRunState>();
+  ++retention_.runs.states;
   const bool known = !names_.followsLog() || log.recovered || log.deletion() != 0;
   log.growth->unknown_upto = known ? 0 : retention_.unknownUpto();
   if (log.deleted) log.growth->erase(0, log.deletion());

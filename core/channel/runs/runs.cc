@@ -47,7 +47,7 @@ bool needsRecovery(const StoredLog* log, const Retention& retention) {
 
 Headroom headroomOf(const Retention& retention) {
   if (!retention.limits().memory.accepts_runs) return Headroom::NoMemory;
-  const std::size_t budget = retention.limits().state_budget;
+  const std::size_t budget = retention.stateBudget();
   if (retention.runs.state_bytes >= budget) return Headroom::None;
   return retention.runs.state_bytes >= budget / 8 * 7 ? Headroom::Reserve : Headroom::Plenty;
 }

@@ -66,6 +66,27 @@ TEST_CASE_FIXTURE(ShortOfMemory, "channels that are used once do not accumulate"
   CHECK(join("subscribed") == subscribed);
 }
 
+TEST_CASE_FIXTURE(ShortOfMemory, "evicting events that are still in use makes no room for new ones") {
+  const std::vector<channel::Log*> logs{join("held")};
+  publishLarge("held", 20);
+  channel::Query query;
+  query.logs = logs;
+  query.max_events = 100;
+  query.max_bytes = SIZE_MAX;
+  std::vector<channel::EntryRef> in_use;
+  answer = journal.read(query, in_use);
+  REQUIRE(in_use.size() == 20);
+  sweepAfter(10);
+  allowHistory(totals().evictable + 50'000);
+  publishLarge("a", 20);
+  CHECK(totals().bytes <= 50'000);
+}
+
+TEST_CASE_FIXTURE(ShortOfMemory, "the state of runs has a share of its own") {
+  journal.setShares({.run_state = 0});
+  CHECK(journal.runs().state("a").headroom == channel::Headroom::None);
+}
+
 TEST_CASE_FIXTURE(ShortOfMemory, "a node that accepts no runs says that memory is the reason") {
   journal.setShares({.accepts_runs = false});
   CHECK(journal.runs().state("a").headroom == channel::Headroom::NoMemory);

@@ -26,6 +26,27 @@ TEST_CASE("the pressure rises with the usage, and falls a little later") {
   CHECK(at(81) == Pressure::None);
 }
 
+TEST_CASE("a full node replaces streams that have left, unless its usage rises") {
+  FakeMemory node(100 * kMiB);
+  const auto vacancies = [&](std::size_t streams) {
+    node.budget.noteStreams(streams);
+    int count = 0;
+    while (node.budget.takeVacancy()) ++count;
+    return count;
+  };
+  node.fillTo(84);
+  CHECK(vacancies(1000) == 0);
+  CHECK(vacancies(950) == 0);
+  CHECK(vacancies(500) == 400);
+  node.fillTo(85);
+  CHECK(vacancies(500) == 0);
+
+  node.fillTo(50);
+  node.budget.noteStreams(500);
+  node.fillTo(84);
+  CHECK(vacancies(500) == 0);
+}
+
 TEST_CASE("connections count with the kernel's memory") {
   FakeMemory node(100 * kMiB);
   node.budget.addConnections(1000);

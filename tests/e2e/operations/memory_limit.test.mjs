@@ -1,8 +1,11 @@
 // What a node gives up at each level of memory pressure, and that it recovers. cluster/overload.test.mjs has real load.
 import assert from 'node:assert/strict';
+import { Agent } from 'node:http';
 import net from 'node:net';
 import { assertProblem, call, publish, stream, text } from '../../harness/http.mjs';
+import { connect, subscribe } from '../../harness/http2.mjs';
 import { MiB, limitedCount, setMemoryLimit, setUsage, usageAt } from '../../harness/memory_pressure.mjs';
+import { send } from '../../harness/overload/requests.mjs';
 import { run } from '../../harness/process.mjs';
 import { isSanitized } from '../../harness/request_costs.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -117,6 +120,52 @@ scenario(
     assert.deepEqual(new Set(statuses), new Set([200]));
     assert.ok(peakMemory(node) < 96, `${peakMemory(node)} MiB`);
     await many(500, () => stage.admitted(node, '/subscribe/news'), 4);
+  },
+  { seconds: 90 },
+);
+
+/** Requests that leave something behind, and how many of them exceed a limit of 64 MiB. */
+const accumulating = {
+  'ended runs': [40_000, (n) => ['PUT', `/publish/run/${n}`, 'token\n']],
+  'Durable Streams': [30_000, (n) => ['PUT', `/v1/stream/chat/${n}`, 'hello'], { protocol: ['durable'] }],
+  'values on disk': [12_000, (n) => ['POST', `/publish/table/${n}`, 'x'.repeat(4000)], { transport: 'disk' }],
+};
+
+for (const [what, [count, requestOf, config]] of Object.entries(accumulating)) {
+  const body = async (stage) => {
+    const node = stage.prepare({ ...config, limits: { memory: '64MiB' }, channels: withTable.channels });
+    if (config?.transport) node.options.args = ['--disk.path', node.folder];
+    if (isSanitized(await node.start())) return;
+    const agent = new Agent({ keepAlive: true });
+    stage.defer(() => agent.destroy());
+    const statuses = await many(count, async (n) => {
+      const [method, path, body] = requestOf(n);
+      return (await send(node, method, path, { headers: text, body, agent })).status;
+    });
+    assert.deepEqual(new Set([...statuses, 200, 201, 503]), new Set([200, 201, 503]));
+    await many(100, () => stage.admitted(node, '/subscribe/news'), 4);
+    assert.ok(peakMemory(node) < 64, `${peakMemory(node)} MiB`);
+    if (!config?.transport) return;
+    await node.restart();
+    await stage.admitted(node, '/subscribe/news');
+    assert.ok(peakMemory(node) < 64, `${peakMemory(node)} MiB after a restart`);
+  };
+  scenario(`${what} neither exceed a small limit nor keep subscribers out`, body, { seconds: 120 });
+}
+
+scenario(
+  'a node that is full of HTTP/2 streams admits new ones when every second one has left',
+  async (stage) => {
+    const node = await stage.node({ limits: { memory: '48MiB' } });
+    if (isSanitized(node)) return;
+    const readers = [];
+    while (readers.every((reader) => reader.blocks[0]?.id !== undefined)) {
+      const session = await connect(stage, node);
+      const pathOf = (n) => `/subscribe?channel=a/${n}&channel=b/${n}&channel=c/${n}`;
+      readers.push(...(await many(250, (n) => subscribe(session, pathOf(readers.length + n)), 250)));
+    }
+    for (const reader of readers.filter((_, n) => n % 2 === 0)) reader.stream.close();
+    await many(100, () => stage.admitted(node, '/subscribe/news'), 4);
   },
   { seconds: 90 },
 );
