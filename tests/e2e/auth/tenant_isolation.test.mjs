@@ -228,7 +228,8 @@ scenario(
 
 scenario('appends that wait for the log have a limit, of which one tenant gets half', async (stage) => {
   const limits = { body_time: '10m', unfinished_lines: '256MiB' };
-  const config = { auth: ['jwt'], jwt: { secret }, protocol: ['durable'], limits };
+  // One event loop queues the appends to a stream. Two would compete, which on a slow machine takes too long.
+  const config = { auth: ['jwt'], jwt: { secret }, protocol: ['durable'], http: { threads: 1 }, limits };
   const { nodes, proxies } = await startCluster(stage, transports.redisBatches, {
     size: 1,
     proxied: true,
