@@ -41,6 +41,7 @@ class HttpServer::Listener final : public net::Pollable {
   bool paused = false;
   bool told = false;  ///< the log has its line for this shortage
   Registration retry;
+  Clock::time_point report_at;  ///< a pause before this time is not reported again
 
  private:
   HttpServer& server_;
@@ -141,6 +142,8 @@ void HttpServer::makeRoom(Listener& listener) {
   auto& admission = listener.admission;
   bool room_comes = !admission.hasSlot() && admission.idle().makeRoom(1);
   if (!room_comes) {
+    // Unfinished connections are closed only when they are overdue, so new clients have to wait.
+    if (!admission.hasSlot()) reportPause(listener, listener.fullText());
     room_comes = admission.unfinished().makeRoom(1);
     admission.unfinished().makeRoom(kUnfinishedClosedTogether);
   }
@@ -150,15 +153,21 @@ void HttpServer::makeRoom(Listener& listener) {
 /// For a moment if an idle connection makes room, else for longer and with a warning.
 void HttpServer::pause(Listener& listener, const std::string& why, bool room_comes) {
   if (std::exchange(listener.paused, true)) return;
-  if (!room_comes) (listener.admin ? metrics_.accept_paused_admin : metrics_.accept_paused).add();
-  if (!room_comes && !std::exchange(listener.told, true)) {
-    log_.write(Level::Warning, "accept-paused", why, {{"open", std::to_string(listener.admission.open())}});
-  }
+  if (!room_comes) reportPause(listener, why);
   loop_.remove(listener.fd.get());
   listener.retry = loop_.after(room_comes ? kIdleCloses : kAcceptRetry, [this, &listener] {
     listener.paused = false;
     SSE_CHECK(loop_.add(listener.fd.get(), EPOLLIN, &listener));
   });
+}
+
+/// Short pauses in quick succession count as one.
+void HttpServer::reportPause(Listener& listener, const std::string& why) {
+  if (loop_.now() < listener.report_at) return;
+  listener.report_at = loop_.now() + kAcceptRetry / 2;
+  (listener.admin ? metrics_.accept_paused_admin : metrics_.accept_paused).add();
+  if (std::exchange(listener.told, true)) return;
+  log_.write(Level::Warning, "accept-paused", why, {{"open", std::to_string(listener.admission.open())}});
 }
 
 void HttpServer::adopt(int fd, const net::Address& address, Listener& listener) {

@@ -97,6 +97,7 @@ class HttpServer {
   Connection* add(net::Connected socket, const Origin& origin, net::Seat seat, Connection::Waiting waiting);
   /// Has a connection closed, and pauses the listener until then.
   void makeRoom(Listener& listener);
+  void reportPause(Listener& listener, const std::string& why);
   void pause(Listener& listener, const std::string& why, bool room_comes);
   void tlsFailed(const Connection& connection, const std::string& why);
   void remove(Connection& connection);
