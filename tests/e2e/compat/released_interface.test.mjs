@@ -44,8 +44,13 @@ function narrowed(before, after, path = '') {
   return differences;
 }
 
-/** Defaults that a released build had wrong: common proxies keep idle connections for longer. */
-const mended = ['limits.idle_time: default was "75s", is "95s"'];
+/** Defaults that a released build had wrong. */
+const mended = [
+  // Common proxies keep idle connections for longer.
+  'limits.idle_time: default was "75s", is "95s"',
+  // This applied to each event loop, so it grew with the number of cores.
+  'stream.stalled_budget: default was "128MiB", is undefined',
+];
 
 released('every option has its names, type and default, and takes the values it took', async (_, release) => {
   const [old, today] = (await printed(release, 'options', '--format', 'json')).map(JSON.parse);

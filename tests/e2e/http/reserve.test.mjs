@@ -53,7 +53,7 @@ scenario("a publisher's connection stays open, but cannot be used to subscribe",
   await until('the rejection', () => wire.responses()[3]?.status === 503);
 });
 
-scenario('a backend with a large pool of connections has every publish accepted', async (stage) => {
+scenario('a backend with more connections than publishers may keep has every publish accepted', async (stage) => {
   const node = await stage.node({ limits: { connections } });
   await fill(stage, node);
   const publishTwice = async () => {
@@ -67,7 +67,8 @@ scenario('a backend with a large pool of connections has every publish accepted'
       });
     return [await send(), await send()];
   };
-  const statuses = await Promise.all(Array.from({ length: 200 }, publishTwice));
+  // Publishers may keep half of the reserve's 64 connections.
+  const statuses = await Promise.all(Array.from({ length: 50 }, publishTwice));
   assert.deepEqual(new Set(statuses.flat()), new Set([200]));
 });
 
