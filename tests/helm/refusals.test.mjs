@@ -187,11 +187,11 @@ refused({
     /minAvailable: 50% of 1 pods/,
   ],
   'less memory than history, as a number': [
-    { resources: { limits: { memory: 104857600 } } },
+    { resources: { limits: { memory: 104857600 } }, config: { history: { budget: '256MiB' } } },
     /config\.history\.budget, 256MiB/,
   ],
   'less memory than history, as a fraction': [
-    { resources: { limits: { memory: '0.1Gi' } } },
+    { resources: { limits: { memory: '0.1Gi' } }, config: { history: { budget: '256MiB' } } },
     /config\.history\.budget, 256MiB/,
   ],
   'less memory than a history of bytes': [

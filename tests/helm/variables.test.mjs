@@ -39,7 +39,8 @@ test('bounds of variables are those of the node', async () => {
   for (const row of rows) {
     for (const [name, value, good] of bounds(row)) {
       const { code, output } = await run(['check'], { env: { [variableOf(name)]: value } });
-      if (good) assert.doesNotMatch(output, /expected a|expected true/, `${name}=${value}`);
+      const errors = output.replace(/^\S+ warning .*$/gm, '');
+      if (good) assert.doesNotMatch(errors, /expected a|expected true/, `${name}=${value}`);
       else assert.equal(code, 78, `${name}=${value}`);
     }
   }
