@@ -45,7 +45,7 @@ function narrowed(before, after, path = '') {
 }
 
 /** Defaults that a released build had wrong. */
-const mended = [
+const correctedDefaults = [
   // Common proxies keep idle connections for longer.
   'limits.idle_time: default was "75s", is "95s"',
   // This applied to each event loop, so it grew with the number of cores.
@@ -63,7 +63,7 @@ released('every option has its names, type and default, and takes the values it 
   const [before, after] = (await printed(release, 'options', '--format', 'schema')).map(JSON.parse);
   const all = [...differences, ...narrowed(before, after)];
   assert.deepEqual(
-    all.filter((difference) => !mended.includes(difference)),
+    all.filter((difference) => !correctedDefaults.includes(difference)),
     [],
   );
 });

@@ -72,6 +72,16 @@ scenario('a backend with more connections than publishers may keep has every pub
   assert.deepEqual(new Set(statuses.flat()), new Set([200]));
 });
 
+scenario('a pool of 200 connections, three times the reserve, has every publish accepted', async (stage) => {
+  const node = await stage.node({ limits: { connections } });
+  await fill(stage, node);
+  const post = 'POST /publish/other HTTP/1.1\r\nHost: h\r\nContent-Type: text/plain\r\nContent-Length: 1\r\n\r\nx';
+  const wires = [];
+  while (wires.length < 200) wires.push((await stage.wire(node)).send(post));
+  await until('each has a response or is closed', () => wires.every((one) => one.responses()[0] || one.closed));
+  assert.deepEqual(new Set(wires.map((one) => one.responses()[0]?.status)), new Set([200]));
+});
+
 for (const count of [70, 700]) {
   scenario(`${count} unfinished request heads do not keep the backend or probes out`, async (stage) => {
     const node = await stage.node({ limits: { connections } });
@@ -80,7 +90,9 @@ for (const count of [70, 700]) {
     await publish(node, '/publish/news', { data: 1 });
     await assertAllReceive(readers, '1');
     assert.equal(await node.probe('/readyz'), 200);
-    assert.ok((await node.metric('sse_server_unfinished_closed_total')) >= count - 64);
+    // Another event loop can still have some of them in its accept queue.
+    const closed = () => node.metric('sse_server_unfinished_closed_total');
+    await until('those beyond the reserve are closed', async () => (await closed()) >= count - 64);
   });
 }
 
