@@ -117,7 +117,7 @@ class Exchange {
   /// When the loop began to read the request. For a pipelined request it may be the time of an earlier one. [loop]
   [[nodiscard]] Clock::time_point receivedAt() const { return received_at_; }
 
-  /// Decides whether the node has room for a stream or poll on this connection. If not, the client is told to use
+  /// Decides whether the node has room for a stream or poll on this connection. If not, the node asks the client for
   /// another connection next time, which may lead to another node. [loop]
   [[nodiscard]] virtual net::Seat::Shortage admitStream() = 0;
   /// Call this for an authorized publisher, before responding. Returns false if the node is so full that the connection
