@@ -19,7 +19,7 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
       loop_(loop),
       streamer_(streamer),
       appender_(*node.publishing, loop),
-      publisher_({appender_, node.refusals, *node.log, loop.pauses(), node.memory->buffers()}),
+      publisher_({appender_, node.refusals, *node.log, loop.pauses(), node.memory->buffers(), loop.scheduler()}),
       errors_({publisher_, node.refusals, *node.log, node.cors, node.trusted_proxies, loop}),
       waiting_(publisher_, node.memory->buffers()),
       authorizer_(
@@ -46,6 +46,7 @@ Api::Api(Node& node, unsigned number, net::EventLoop& loop, stream::Streamer& st
       exports_({errors_, authorizer_, waiting_, node.scans, loop, {*node.log, node.trusted_proxies}}) {}
 
 void Api::attach(server::HttpServer& server) {
+  server_ = &server;
   publisher_.attach(server);
   waiting_.attach(server);
   grows_.attach(server);
@@ -206,6 +207,7 @@ void Api::deleteNamedChannel(const Request& request) {
 /// `GET /livez`, `/readyz` and `/startupz`, by which Kubernetes and load balancers look at the node_.
 void Api::probe(const Request& request) const {
   const bool starting = node_.state.load(std::memory_order_acquire) == publish::NodeState::Starting;
+  server_->noteRole(request.connection.origin(), /*is_backend=*/true);
   std::string reason;
   if (request.verb == Verb::Startup && starting) reason = "starting";
   if (request.verb == Verb::Ready) reason = node_.notReady();
@@ -230,6 +232,7 @@ bool Api::upgrade(server::Exchange& exchange, const http::Head& head) const {
   if (head.method != http::Method::Get || head.path != kUpgradePath || head.minor == 0 || connection.admin() ||
       !node_.upgrades.claims(protocol))
     return false;
+  server_->noteRole(connection.origin(), /*is_backend=*/true);
   std::string received;
   const std::string address = connection.address();
   std::string answer = connection.takeUnsent() + "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ";

@@ -63,6 +63,7 @@ class Api final : public server::Handler {
 
   Node& node_;
   net::EventLoop& loop_;
+  server::HttpServer* server_ = nullptr;
   stream::Streamer& streamer_;
   std::string lines_;  ///< header lines for the answer to the request being handled; kept for its memory
 

@@ -44,6 +44,7 @@ HttpLoops::HttpLoops(const Parts& parts)
                                 server_metrics_, parts.log,     parts.after_turn};
   for (unsigned i = 0, count = countFor(parts.values); i < count; ++i) {
     auto& made = loops_.emplace_back(std::make_unique<NodeLoop>(i, shared, streams, http));
+    made->loop.scheduler().reportTo(metrics_);
     parts.api.loops.push_back({&made->loop, &made->streamer});
   }
 }

@@ -1,9 +1,12 @@
 #include "kernel/http_ports.h"
 
 #include <algorithm>
+#include <fcntl.h>
 #include <sys/resource.h>
 #include <utility>
 
+#include "base/fd.h"
+#include "memory/budget.h"
 #include "net/socket.h"
 #include "sse/config.h"
 
@@ -21,6 +24,16 @@ std::size_t descriptorLimit() {
   limit.rlim_cur = limit.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &limit);
   return static_cast<std::size_t>(limit.rlim_cur);
+}
+
+/// Linux pauses all threads that need a descriptor for several milliseconds whenever the process's table doubles, which
+/// would happen in the middle of a crowd. The table never shrinks, and takes 8 bytes per descriptor.
+void growDescriptorTable(std::size_t memory_limit) {
+  constexpr std::size_t kMaxReserved = 1 << 18;
+  constexpr std::size_t kMinConnectionBytes = 4 << 10;
+  const auto highest = std::min({descriptorLimit(), memory_limit / kMinConnectionBytes, kMaxReserved}) - 1;
+  const base::Fd any(::open("/", O_PATH | O_CLOEXEC));
+  const base::Fd duplicate(::fcntl(any.get(), F_DUPFD_CLOEXEC, static_cast<int>(highest)));
 }
 
 net::Admission::Limits admissionLimits(const config::Values& values) {
@@ -49,6 +62,7 @@ HttpPorts::HttpPorts(const config::Values& values, memory::Budget& memory, Metri
       .gauge("sse_server_admitted_limit",
              "maximum number of connections on the HTTP port (limits.connections); 0 means unlimited")
       .set(static_cast<std::int64_t>(http_admission_.limits().connections));
+  growDescriptorTable(memory.limit());
 }
 
 Result<void> HttpPorts::differ() const {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "net/address.h"
+#include "net/backend_addresses.h"
 
 namespace sse::memory {
 class Budget;
@@ -158,6 +159,7 @@ class Admission {
   [[nodiscard]] IdleRegistry& idle() { return idle_; }
   /// The unfinished connections, of which the oldest makes room when the reserve is full. [any]
   [[nodiscard]] IdleRegistry& unfinished() { return unfinished_; }
+  [[nodiscard]] BackendAddresses& backends() { return backends_; }
 
  private:
   friend class Seat;
@@ -179,6 +181,7 @@ class Admission {
   memory::Budget* const memory_;
   IdleRegistry idle_;
   IdleRegistry unfinished_;
+  BackendAddresses backends_;
   std::atomic<std::size_t> open_{0};
   std::atomic<std::size_t> unfinished_count_{0};
   std::atomic<std::size_t> in_reserve_{0};

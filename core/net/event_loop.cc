@@ -6,10 +6,17 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/timerfd.h>
+#include <utility>
 
 #include "base/check.h"
 
 namespace sse::net {
+namespace {
+
+/// This many are handled in their turn, so that an ordinary load never makes subscribers wait for `afterHangUps`.
+constexpr std::size_t kHangUpsAtOnce = 8;
+
+}  // namespace
 
 /// A plugin's or room's watch by callback. Owned by its Registration's token; buried when that ends.
 class EventLoop::Watch final : public Pollable {
@@ -76,7 +83,10 @@ bool EventLoop::add(int fd, std::uint32_t events, Pollable* pollable) {
   event.data.fd = fd;
   if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) != 0) return false;
   const auto index = static_cast<std::size_t>(fd);
-  if (index >= targets_.size()) targets_.resize(std::max(index + 1, targets_.size() * 2));
+  if (index >= targets_.size()) {
+    targets_.resize(std::max(index + 1, targets_.size() * 2));
+    hang_up_events_.resize(targets_.size());
+  }
   targets_[index] = pollable;
   return true;
 }
@@ -92,17 +102,24 @@ void EventLoop::modify(int fd, std::uint32_t events, Pollable* pollable) {
 void EventLoop::remove(int fd) {
   ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, fd, nullptr);
   retarget(fd, nullptr);
+  hang_up_events_[static_cast<std::size_t>(fd)] = 0;
 }
 
 void EventLoop::run() {
   thread_.store(std::this_thread::get_id(), std::memory_order_relaxed);
   pauses_ = PauseDetector(Clock::now());
+  const std::function<void()> end_step = [this] {
+    if (flush_step_) flush_step_();
+    dispose();
+  };
   bool more = false;
   while (!stopping_.load(std::memory_order_acquire)) {
     turn(!more);
     more = false;
     for (const auto& hook : hooks_) more = hook() || more;
     dispose();
+    // A task may have left work for the hooks, such as a publish to deliver.
+    more = scheduler_.runSlice(end_step) || more;
   }
   runPosted();
   dispose();
@@ -121,6 +138,8 @@ void EventLoop::turn(bool may_sleep) {
   const bool sleeps = !has_work && !pauses_.isCatchingUp() && setAlarm();
   const int count = ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), sleeps ? -1 : 0);
   now_ = Clock::now();
+  scheduler_.beginTurn(now_);
+  hang_ups_in_turn_ = 0;
   if (on_pause_) {
     const auto pause = pauses_.beginTurn(now_, count == 0 && !has_work);
     if (pause > Duration::zero()) on_pause_(pause);
@@ -131,20 +150,45 @@ void EventLoop::turn(bool may_sleep) {
       drainWake();
     } else if (event.data.fd == alarm_.get()) {
       alarm_at_ = Clock::time_point::max();
-    } else if (Pollable* target = targets_[static_cast<std::size_t>(event.data.fd)]; target != nullptr) {
-      target->onReady(event.events);
+    } else {
+      notify(event.data.fd, event.events);
     }
   }
   runPosted();
   fireTimers();
 }
 
+void EventLoop::notify(int fd, std::uint32_t ready) {
+  const auto index = static_cast<std::size_t>(fd);
+  Pollable* target = targets_[index];
+  if (target == nullptr) return;
+  if ((ready & EPOLLRDHUP) == 0 || (!hasHangUps() && ++hang_ups_in_turn_ <= kHangUpsAtOnce)) {
+    return target->onReady(ready);
+  }
+  const bool is_queued = hang_up_events_[index] != 0;
+  hang_up_events_[index] |= static_cast<std::uint16_t>(ready);
+  if (is_queued) return;
+  ++queued_hang_ups_;
+  hang_ups_.post([this, fd] { notifyHangUp(fd); });
+}
+
+void EventLoop::notifyHangUp(int fd) {
+  --queued_hang_ups_;
+  const auto index = static_cast<std::size_t>(fd);
+  if (const auto ready = std::exchange(hang_up_events_[index], 0); ready != 0) targets_[index]->onReady(ready);
+  // Closing the socket is most of the cost, so it cannot wait until the end of the step. Closing several together is
+  // cheaper than closing each at once.
+  if (queued_hang_ups_ % kHangUpsAtOnce == 0) dispose();
+}
+
 /// With a timeout of its own, each wait would start and cancel a timer of the kernel.
 bool EventLoop::setAlarm() {
-  if (deadlines_.empty() || deadlines_.top().when >= alarm_at_) return true;
-  const auto left = std::chrono::nanoseconds(deadlines_.top().when - Clock::now()).count();
+  auto next = scheduler_.nextTaskAt();
+  if (!deadlines_.empty()) next = std::min(next, deadlines_.top().when);
+  if (next >= alarm_at_) return true;
+  const auto left = std::chrono::nanoseconds(next - Clock::now()).count();
   if (left <= 0) return false;
-  alarm_at_ = deadlines_.top().when;
+  alarm_at_ = next;
   const itimerspec once{{}, {left / std::nano::den, left % std::nano::den}};
   SSE_CHECK(::timerfd_settime(alarm_.get(), 0, &once, nullptr) == 0);
   return true;

@@ -12,6 +12,7 @@
 
 #include "base/fd.h"
 #include "net/pause_detector.h"
+#include "net/scheduler.h"
 #include "sse/loop.h"
 
 namespace sse::net {
@@ -29,8 +30,11 @@ class Pollable {
   ~Pollable() = default;
 };
 
-/// One epoll loop, run by one thread, which owns everything registered with it. A turn is: wait, tell who is ready, run
-/// what was posted, fire timers, run the turn-end hooks, destroy what was buried.
+/// One epoll loop, run by one thread, which owns everything registered with it. A turn is: wait, notify who is ready,
+/// run what was posted, fire timers, run the turn-end hooks, destroy what was buried, and run a slice of bulk work.
+///
+/// If many connections hang up at once, their notifications are bulk work too. That applies to descriptors that are
+/// watched for EPOLLRDHUP.
 class EventLoop final : public Loop {
  public:
   /// Work for the end of each turn; true means there is more to do at once, so the next wait does not sleep.
@@ -68,6 +72,16 @@ class EventLoop final : public Loop {
   void bury(std::shared_ptr<void> object) { buried_.push_back(std::move(object)); }
   /// Adds a hook for the life of the loop. [loop, before run]
   void atTurnEnd(TurnHook hook) { hooks_.push_back(std::move(hook)); }
+  /// Sets the function that sends what a step of bulk work has produced. [loop, before run]
+  void afterEachStep(std::function<void()> flush) { flush_step_ = std::move(flush); }
+  /// [loop]
+  [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
+  /// Returns true if connections have hung up whose owners have not been notified yet. [loop]
+  [[nodiscard]] bool hasHangUps() const { return queued_hang_ups_ > 0; }
+  /// Returns true if `fd`, which must be watched, is one of them. [loop]
+  [[nodiscard]] bool isHangUpQueued(int fd) const { return hang_up_events_[static_cast<std::size_t>(fd)] != 0; }
+  /// Calls `call` when the owners of those connections have been notified. [loop]
+  void afterHangUps(std::function<void()> call) { hang_ups_.post(std::move(call)); }
   /// Ends the wait of the next turn at once, or this thread's next sleep. Cheap when told before. [any]
   void wake();
 
@@ -97,7 +111,9 @@ class EventLoop final : public Loop {
   };
 
   void turn(bool may_sleep);
-  /// False if a timer is due already.
+  void notify(int fd, std::uint32_t ready);
+  void notifyHangUp(int fd);
+  /// Returns false if a timer or a queued task is already due.
   [[nodiscard]] bool setAlarm();
   void runPosted();
   void fireTimers();
@@ -125,6 +141,13 @@ class EventLoop final : public Loop {
   std::vector<Pollable*> targets_;  ///< by descriptor
   std::unordered_map<int, Watch*> watches_;
   std::vector<TurnHook> hooks_;
+  Scheduler scheduler_;
+  std::function<void()> flush_step_;
+  WorkQueue hang_ups_{scheduler_, Work::Teardown};
+  /// By descriptor, the epoll bits of a queued hang-up. `remove` clears them, so they never reach a later connection.
+  std::vector<std::uint16_t> hang_up_events_;
+  std::size_t queued_hang_ups_ = 0;
+  std::size_t hang_ups_in_turn_ = 0;
   std::vector<std::shared_ptr<void>> buried_;
   std::vector<std::shared_ptr<void>> disposed_;  ///< empty but while they go
 };

@@ -47,6 +47,8 @@ class Seat {
   [[nodiscard]] bool isOverLimit() const { return state_.is_over_limit; }
   [[nodiscard]] bool isOverdue(int fd, Clock::time_point now) const;
 
+  /// Excludes the time for which the connection has waited for the node from its age.
+  void excuse(Clock::duration waited) { state_.accepted_at += waited; }
   /// Call this when a request head is complete.
   void noteHead() {
     if (state_.is_unfinished && !state_.is_in_reserve) finish();

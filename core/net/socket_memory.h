@@ -48,6 +48,11 @@ class SocketMemory {
     if (sent > 0) noteQueued(socket.fd.get(), static_cast<std::size_t>(sent) + kPacketOverhead);
     return sent;
   }
+  /// Like `send`, for the first write of a stream. A small one is not measured, because it fits in the estimate for an
+  /// idle socket, and most streams stay idle afterward.
+  ssize_t sendFirst(Connected& socket, std::span<const iovec> parts) {
+    return parts.size() == 1 && parts[0].iov_len <= kSmallWrite ? socket.send(parts) : send(socket, parts);
+  }
   /// Reports that the socket has input that its owner does not read for now.
   void noteUnread(int fd) { noteQueued(fd, kReceiveBuffer); }
   /// Call this after the last write to a socket that is about to be closed. The kernel keeps sending what is queued,

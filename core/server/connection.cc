@@ -69,6 +69,12 @@ Connection::Connection(HttpServer& server, net::Connected socket, const Origin& 
 
 void Connection::onReady(std::uint32_t ready) {
   if (closed_) return;
+  const bool has_given_up = (ready & EPOLLRDHUP) != 0 && handshaking_ && !has_begun_;
+  if (has_given_up && (!server_.setup_order_.empty() || server_.loop_.hasHangUps())) {
+    // Others are waiting for the time that this handshake would take.
+    if (net::hasUnreadBytes(index_)) server_.metrics_.tls_abandoned.add();
+    return server_.remove(*this);
+  }
   if ((ready & EPOLLERR) != 0 || ((ready & EPOLLHUP) != 0 && (ready & EPOLLIN) == 0)) {
     // Who does not accept the certificate says so and closes, and the reset must not outrun what it said.
     if (handshaking_) readAll();
@@ -81,15 +87,17 @@ void Connection::onReady(std::uint32_t ready) {
   }
   ending_ = ending_ || (ready & EPOLLRDHUP) != 0;
   if (ending_ && held_) server_.handler_.onHangUp(id());
-  if ((ready & (EPOLLIN | EPOLLRDHUP)) != 0) readAll();
+  if ((ready & (EPOLLIN | EPOLLRDHUP)) != 0) isSettingUp() ? server_.setUpSoon(*this) : readAll();
 }
+
+bool Connection::hasQueuedInput() const { return awaits_setup_ || server_.loop_.isHangUpQueued(index_); }
 
 void Connection::onStalled() { server_.remove(*this); }
 
 bool Connection::closeIdle() {
   server_.handler_.settle();
   if (seat_.isUnfinished()) return closeUnfinished();
-  if (!lingering_ && (held_ || !in_.empty() || out_.size() > sent_)) return false;
+  if (!lingering_ && (held_ || !in_.empty() || out_.size() > sent_ || hasQueuedInput())) return false;
   server_.remove(*this);
   return true;
 }
@@ -102,6 +110,7 @@ bool Connection::closeUnfinished() {
 }
 
 net::Seat::Shortage Connection::admitStream() {
+  server_.noteRole(origin_, /*is_backend=*/false);
   const bool was_in_reserve = seat_.isInReserve();
   const auto shortage = seat_.admitStream();
   keepIfAdmitted(was_in_reserve);
@@ -111,6 +120,7 @@ net::Seat::Shortage Connection::admitStream() {
 
 bool Connection::admitPublisher() {
   if (seat_.isPublisher()) return true;
+  server_.noteRole(origin_, /*is_backend=*/true);
   const bool was_in_reserve = seat_.isInReserve();
   const bool is_admitted = seat_.admitPublisher();
   keepIfAdmitted(was_in_reserve);

@@ -75,6 +75,12 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   [[nodiscard]] bool isIdle() const {
     return waiting_ == Waiting::Request || waiting_ == Waiting::LatePublish || waiting_ == Waiting::Goodbye;
   }
+  /// Returns true until the head of the first request has arrived.
+  [[nodiscard]] bool isSettingUp() const {
+    return first_ && need_ == 0 && chunks_fed_ == 0 && !lingering_ && !origin_.admin;
+  }
+  /// Returns true if the connection has input that waits for the loop's scheduler.
+  [[nodiscard]] bool hasQueuedInput() const;
   [[nodiscard]] bool holdBody(std::size_t bytes);
   [[nodiscard]] bool closeUnfinished();
   /// Call this when the connection may have left the reserve.
@@ -137,6 +143,8 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   bool ending_ = false;           ///< the end of the other side's bytes is near: to be read up to there
   bool peer_done_ = false;        ///< the other side sends no more
   bool first_ = true;             ///< no request has been read yet
+  bool awaits_setup_ = false;     ///< it is in the server's SetupOrder
+  bool has_begun_ = false;        ///< it has been there before
   bool continued_ = false;        ///< 100 has been sent for the request under way
   bool wants_keep_alive_ = true;  ///< the current request allows further ones
   bool dirty_ = false;

@@ -20,6 +20,7 @@ constexpr std::int64_t kRestTimeMs = 1000;  ///< for a client to see that it nee
 constexpr std::size_t kMaxCopiesWhenCrowded = 4 << 10;
 /// A nearly exhausted node closes a connection that has more open requests than this, none of them authorized.
 constexpr std::size_t kMaxAnonymousRequests = 16;
+constexpr std::size_t kMaxStreamsOfBrowser = 8;
 
 http::Http2Limits limitsOf(const ServerSettings& settings) {
   http::Http2Limits limits = settings.http2;
@@ -340,6 +341,14 @@ bool Http2Connection::turn() {
   }
   wake();
   return dirty_;
+}
+
+bool Http2Connection::isShared() const { return exchanges_.size() > kMaxStreamsOfBrowser; }
+
+bool Http2Connection::gather() {
+  dirty_ = false;
+  report();
+  return !std::exchange(is_gathering_, true);
 }
 
 void Http2Connection::report() {

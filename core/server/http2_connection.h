@@ -35,6 +35,10 @@ class Http2Connection final : public net::Pollable, public Idle, private http::H
   void readAll();
   /// Writes what is due; true when there is more to do at once. [loop]
   bool turn();
+  /// Postpones the write that is due. Returns false if it was already postponed. [loop]
+  bool gather();
+  /// Returns true if the connection has so many streams that it probably comes from a proxy. [loop]
+  [[nodiscard]] bool isShared() const;
   /// Ends everything; the descriptor closes with the turn. [loop]
   void close();
   /// Looks at what has waited too long. [loop]
@@ -121,6 +125,7 @@ class Http2Connection final : public net::Pollable, public Idle, private http::H
   bool noticed_ = false;
   bool farewelled_ = false;  ///< over the limit of its address, and answered: no further requests
   bool dirty_ = false;
+  bool is_gathering_ = false;  ///< the server has scheduled a write
   bool closed_ = false;
 };
 

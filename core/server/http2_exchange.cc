@@ -27,12 +27,14 @@ const Origin& Http2Exchange::origin() const { return connection_.origin(); }
 const net::TlsSession* Http2Exchange::tls() const { return connection_.tls(); }
 
 net::Seat::Shortage Http2Exchange::admitStream() {
+  connection_.server_.http_.noteRole(origin(), /*is_backend=*/false);
   const auto shortage = connection_.seat_.admitStream();
   shortage == net::Seat::Shortage::None ? connection_.unlist() : connection_.shutdownNotice();
   return shortage;
 }
 
 bool Http2Exchange::admitPublisher() {
+  if (!connection_.seat_.isPublisher()) connection_.server_.http_.noteRole(origin(), /*is_backend=*/true);
   const bool is_admitted = connection_.seat_.admitPublisher();
   if (is_admitted) connection_.unlist();
   return is_admitted;

@@ -1,6 +1,7 @@
 #include "server/http2_server.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "server/http2_connection.h"
@@ -62,7 +63,36 @@ bool Http2Server::turn() {
   for (const auto& name : again) {
     if (Http2Connection* connection = at(name)) connection->readAll();
   }
+  if (!gathering_.empty()) writeGatheredSoon();
   return more || !again.empty() || !dirty_.empty();
+}
+
+void Http2Server::flushStep() {
+  const bool is_fan_out = loop_.scheduler().running() == net::Work::FanOut;
+  flushing_.swap(dirty_);
+  for (const auto& name : flushing_) {
+    Http2Connection* connection = at(name);
+    if (connection == nullptr) continue;
+    if (!is_fan_out || !connection->isShared()) {
+      connection->turn();
+    } else if (connection->gather()) {
+      if (gathering_.empty()) gathering_since_ = loop_.now();
+      gathering_.push_back(name);
+    }
+  }
+  flushing_.clear();
+}
+
+void Http2Server::writeGatheredSoon() {
+  if (loop_.scheduler().hasQueued(net::Work::FanOut) && loop_.now() - gathering_since_ < kGatherTime) return;
+  for (const auto& name : std::exchange(gathering_, {})) {
+    gathered_writes_.post([this, name] {
+      Http2Connection* connection = at(name);
+      if (connection == nullptr) return;
+      connection->is_gathering_ = false;
+      connection->turn();
+    });
+  }
 }
 
 void Http2Server::tick() {

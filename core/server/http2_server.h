@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -30,6 +31,10 @@ class Http2Server {
   [[nodiscard]] Exchange* find(const ConnectionId& id) const;
   /// Writes what is due on all connections; true when there is more to do at once.
   bool turn();
+  /// Writes what a step of bulk work has produced. During a fan-out, a connection with many streams waits for up to
+  /// kGatherTime, so that one write carries the events of many steps.
+  void flushStep();
+  static constexpr std::chrono::microseconds kGatherTime{700};
   [[nodiscard]] bool hasWork() const { return !dirty_.empty(); }
   /// Looks at a share of the connections, at all of them once in ten calls.
   void tick();
@@ -49,6 +54,7 @@ class Http2Server {
   };
   [[nodiscard]] Http2Connection* at(const Name& name) const;
   void release(Http2Connection& connection);
+  void writeGatheredSoon();
   [[nodiscard]] std::int64_t nowMs() const;
   [[nodiscard]] std::uint32_t nowSeconds() const { return static_cast<std::uint32_t>(nowMs() / 1000); }
 
@@ -59,6 +65,10 @@ class Http2Server {
   ServerMetrics& metrics_;
   std::vector<std::unique_ptr<Http2Connection>> connections_;  ///< by descriptor
   std::vector<Name> dirty_;
+  std::vector<Name> flushing_;  ///< empty between calls, and kept for its capacity
+  std::vector<Name> gathering_;
+  Clock::time_point gathering_since_;
+  net::WorkQueue gathered_writes_{loop_.scheduler(), net::Work::FanOut};
   std::vector<Name> read_again_;
   std::vector<iovec> parts_;  ///< of the write under way
   http::Head head_;           ///< of the request under way

@@ -17,7 +17,6 @@ constexpr Duration kDrainTick{20};
 constexpr Duration kAcceptRetry{100};
 constexpr Duration kIdleCloses{2};  ///< until a connection that makes room is gone
 constexpr Duration kTlsFailureEvery{10'000};
-constexpr int kAcceptsPerTurn = 256;
 constexpr std::size_t kUnfinishedClosedTogether = 8;
 constexpr std::int64_t kPublisherGraceMs = 10'000;
 constexpr Duration kIdleTimeWhenFull{5'000};
@@ -27,11 +26,11 @@ constexpr std::uint32_t kEvents = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
 }  // namespace
 
 /// A listening socket. Level-triggered, so what one turn leaves comes again.
-class HttpServer::Listener final : public net::Pollable {
+class HttpServer::Listener final : public net::Pollable, public std::enable_shared_from_this<Listener> {
  public:
   Listener(HttpServer& server, base::Fd fd, net::Admission& admission, bool is_admin)
       : fd(std::move(fd)), admission(admission), admin(is_admin), server_(server) {}
-  void onReady(std::uint32_t /*ready*/) override { server_.accept(*this); }
+  void onReady(std::uint32_t /*ready*/) override { server_.acceptSoon(*this); }
   /// Why it pauses where its admission has no room.
   [[nodiscard]] std::string fullText() const;
 
@@ -39,6 +38,7 @@ class HttpServer::Listener final : public net::Pollable {
   net::Admission& admission;
   const bool admin;
   bool paused = false;
+  bool is_queued = false;
   bool told = false;  ///< the log has its line for this shortage
   Registration retry;
   Clock::time_point report_at;  ///< a pause before this time is not reported again
@@ -95,6 +95,7 @@ void HttpServer::listen(base::Fd listener, net::Admission& admission, bool admin
   if (!idle) idle = std::make_unique<IdleList>(loop_, admission.idle(), metrics_.idle_closed);
   auto& unfinished = unfinished_[admin ? 1 : 0];
   if (!unfinished) unfinished = std::make_unique<IdleList>(loop_, admission.unfinished(), metrics_.unfinished_closed);
+  if (!admin) backends_ = &admission.backends();
   listeners_.push_back(std::make_shared<Listener>(*this, std::move(listener), admission, admin));
   SSE_CHECK(loop_.add(listeners_.back()->fd.get(), EPOLLIN, listeners_.back().get()));
 }
@@ -102,7 +103,7 @@ void HttpServer::listen(base::Fd listener, net::Admission& admission, bool admin
 void HttpServer::closeListeners() {
   const auto first = std::partition(listeners_.begin(), listeners_.end(), [](const auto& each) { return each->admin; });
   for (auto listener = first; listener != listeners_.end(); ++listener) {
-    while (accept(**listener)) {
+    while (acceptOne(**listener)) {
     }
   }
   for (auto listener = first; listener != listeners_.end(); ++listener) {
@@ -113,29 +114,38 @@ void HttpServer::closeListeners() {
   listeners_.erase(first, listeners_.end());
 }
 
-/// Whether there may be more to accept.
-bool HttpServer::accept(Listener& listener) {
-  for (int i = 0; i < kAcceptsPerTurn; ++i) {
-    if (!listener.admission.room()) return makeRoom(listener), false;
-    sockaddr_storage address;  // NOLINT(cppcoreguidelines-pro-type-member-init): filled by the kernel
-    socklen_t size = sizeof address;
-    const int fd =
-        ::accept4(listener.fd.get(), reinterpret_cast<sockaddr*>(&address), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (fd >= 0) {
-      adopt(fd, net::addressOf(address), listener);
-      continue;
-    }
-    const int why = errno;
-    if (why == EMFILE || why == ENFILE || why == ENOBUFS || why == ENOMEM) {
-      // Both ports share the descriptors.
-      const bool room_comes =
-          std::ranges::any_of(listeners_, [](const auto& each) { return each->admission.idle().makeRoom(1); });
-      const std::string text = std::string("cannot accept new connections: ") + std::strerror(why) + "; retrying";
-      return pause(listener, text, room_comes), false;
-    }
-    if (why == EAGAIN) return false;
+void HttpServer::acceptSoon(Listener& listener) {
+  if (std::exchange(listener.is_queued, true)) return;
+  auto task = [this, weak = listener.weak_from_this()] {
+    if (const auto open = weak.lock()) acceptQueued(*open);
+  };
+  // Connections that have hung up still count toward the limits, and their clients may be the ones who are connecting.
+  loop_.hasHangUps() && !listener.admin ? loop_.afterHangUps(std::move(task)) : accepts_.post(std::move(task));
+}
+
+void HttpServer::acceptQueued(Listener& listener) {
+  listener.is_queued = false;
+  while (!listener.paused && acceptOne(listener)) {
+    if (!loop_.scheduler().hasTime()) return acceptSoon(listener);
   }
-  return true;
+}
+
+bool HttpServer::acceptOne(Listener& listener) {
+  if (!listener.admission.room()) return makeRoom(listener), false;
+  sockaddr_storage address;  // NOLINT(cppcoreguidelines-pro-type-member-init): filled by the kernel
+  socklen_t size = sizeof address;
+  const int fd =
+      ::accept4(listener.fd.get(), reinterpret_cast<sockaddr*>(&address), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+  if (fd >= 0) return adopt(fd, net::addressOf(address), listener), true;
+  const int why = errno;
+  if (why == EMFILE || why == ENFILE || why == ENOBUFS || why == ENOMEM) {
+    // Both ports share the descriptors.
+    const bool room_comes =
+        std::ranges::any_of(listeners_, [](const auto& each) { return each->admission.idle().makeRoom(1); });
+    const std::string text = std::string("cannot accept new connections: ") + std::strerror(why) + "; retrying";
+    return pause(listener, text, room_comes), false;
+  }
+  return why != EAGAIN;
 }
 
 void HttpServer::makeRoom(Listener& listener) {
@@ -273,6 +283,48 @@ void HttpServer::readAgain(Connection& connection) { read_again_.push_back(conne
 
 void HttpServer::resumeSoon(Connection& connection) { answered_.push_back(connection.id()); }
 
+void HttpServer::noteRole(const Origin& origin, bool is_backend) {
+  if (backends_ == nullptr || origin.admin) return;
+  is_backend ? backends_->add(origin.address) : backends_->remove(origin.address);
+}
+
+void HttpServer::setUpSoon(Connection& connection) {
+  if (std::exchange(connection.awaits_setup_, true)) return;
+  using Group = SetupOrder::Group;
+  const Group group = connection.has_begun_                         ? Group::Begun
+                      : backends_->take(connection.origin_.address) ? Group::Backend
+                                                                    : Group::Other;
+  setup_order_.add(group, {connection.id(), loop_.now()});
+  setups_.post([this] { setUpNext(); });
+}
+
+void HttpServer::setUpNext() {
+  const auto [id, since] = setup_order_.take();
+  Connection* connection = at(id);
+  if (connection == nullptr) return;
+  connection->awaits_setup_ = false;
+  connection->has_begun_ = true;
+  // The client is not to blame for this wait, so its time limits start again.
+  if (const auto waited = loop_.now() - since; waited >= kTick) {
+    connection->seat_.excuse(waited);
+    enlist(*connection, connection->waiting_);
+  }
+  connection->readAll();
+}
+
+void HttpServer::flushDirty() {
+  for (std::size_t i = 0; i < dirty_.size(); ++i) {
+    if (Connection* connection = at(dirty_[i])) connection->flush();
+  }
+  dirty_.clear();
+}
+
+void HttpServer::flushStep() {
+  handler_.settle();
+  flushDirty();
+  http2_.flushStep();
+}
+
 bool HttpServer::turn() {
   std::vector<ConnectionId> answered;
   answered.swap(answered_);
@@ -281,10 +333,7 @@ bool HttpServer::turn() {
   }
   // A connection that ends behind such a request would be closed before its answer.
   if (!answered.empty()) handler_.settle();
-  for (std::size_t i = 0; i < dirty_.size(); ++i) {
-    if (Connection* connection = at(dirty_[i])) connection->flush();
-  }
-  dirty_.clear();
+  flushDirty();
   std::vector<ConnectionId> again;
   again.swap(read_again_);
   for (const auto& id : again) {
@@ -364,6 +413,7 @@ Counter* HttpServer::limitOf(Connection::Waiting waiting) {
 void HttpServer::expire(Connection& connection) {
   using Waiting = Connection::Waiting;
   const auto waiting = connection.waiting_;
+  if (connection.awaits_setup_) return enlist(connection, waiting);
   if (waiting == Waiting::NextPublish) return enlist(connection, Waiting::LatePublish);
   const char* late = nullptr;  // of a request that has begun
   if (waiting == Waiting::Head && !connection.in_.empty())
@@ -385,6 +435,8 @@ void HttpServer::drain(std::function<void()> done) {
   drain_until_ms_ = nowMs() + kDrainLimit.count();
   for (auto& connection : connections_) {
     if (!connection || connection->origin_.admin) continue;
+    // A request that the loop has not read yet is still served, and its connection then closes.
+    if (connection->hasQueuedInput()) continue;
     const bool idle = connection->in_.empty() && connection->out_.empty() && !connection->held_;
     if (idle) {
       remove(*connection);
@@ -400,7 +452,7 @@ bool HttpServer::responsesDue() const {
   if (http2_.busy()) return true;
   return std::ranges::any_of(connections_, [](const auto& connection) {
     return connection && !connection->origin_.admin &&
-           (connection->held_ || !connection->out_.empty() || !connection->in_.empty());
+           (connection->held_ || !connection->out_.empty() || !connection->in_.empty() || connection->hasQueuedInput());
   });
 }
 

@@ -18,12 +18,15 @@
 #include "server/http2_server.h"
 #include "server/idle_list.h"
 #include "server/settings.h"
+#include "server/setup_order.h"
 #include "sse/log.h"
 
 namespace sse::server {
 
 /// The HTTP side of one loop: its listeners and its connections. Owned by its node loop, lives on its loop. A listener
 /// pauses without spinning when descriptors run out, or room in its admission, and goes on when there is some.
+///
+/// Accepting, TLS handshakes and first requests are bulk work for the loop's scheduler, except on admin.port.
 class HttpServer {
  public:
   HttpServer(net::EventLoop& loop, net::LoopMemory& memory, Handler& handler, const ServerSettings& settings,
@@ -56,6 +59,11 @@ class HttpServer {
   static void answered(Exchange& exchange) { exchange.answered(); }
   /// Writes all responses of this turn; true when some connection has more to read. [loop]
   bool turn();
+  /// Writes the responses and events that a step of bulk work has produced. [loop]
+  void flushStep();
+  /// Records whether a client is a publisher, a health probe or a peer, or else a subscriber. That decides how soon the
+  /// next connection from its address is set up. [loop]
+  void noteRole(const Origin& origin, bool is_backend);
 
   /// Asks clients of HTTP/2 to send further requests elsewhere. [loop]
   void shutdownNotice() { http2_.shutdownNotice(); }
@@ -73,7 +81,7 @@ class HttpServer {
   [[nodiscard]] std::size_t size() const { return open_; }
   [[nodiscard]] const ServerSettings& settings() const { return settings_; }
   [[nodiscard]] net::EventLoop& loop() { return loop_; }
-  /// So often a connection reads in one turn of the loop; then the others get theirs.
+  /// Maximum number of reads from one connection before the loop serves the others.
   static constexpr int kReadsPerTurn = 16;
 
   /// RFC 9110 6.6.1, made once a second. [loop]
@@ -91,7 +99,14 @@ class HttpServer {
 
   [[nodiscard]] Connection* at(const ConnectionId& id);
   void toHttp2(Connection& connection, std::string_view received);
-  bool accept(Listener& listener);
+  void acceptSoon(Listener& listener);
+  void acceptQueued(Listener& listener);
+  /// Returns true if there may be more to accept.
+  bool acceptOne(Listener& listener);
+  /// Queues a connection that has input for its handshake or its first request.
+  void setUpSoon(Connection& connection);
+  void setUpNext();
+  void flushDirty();
   void adopt(int fd, const net::Address& address, Listener& listener);
   /// Registers a connection. Returns null, and closes the socket, if the loop cannot watch it.
   Connection* add(net::Connected socket, const Origin& origin, net::Seat seat, Connection::Waiting waiting);
@@ -128,6 +143,10 @@ class HttpServer {
   std::array<WaitList, 11> lists_{};
   std::array<std::unique_ptr<IdleList>, 2> idle_;  ///< of the HTTP port and of admin.port
   std::array<std::unique_ptr<IdleList>, 2> unfinished_;
+  net::BackendAddresses* backends_ = nullptr;  ///< of the HTTP port
+  net::WorkQueue accepts_{loop_.scheduler(), net::Work::Setup};
+  net::WorkQueue setups_{loop_.scheduler(), net::Work::Setup};  ///< has one task for each entry of `setup_order_`
+  SetupOrder setup_order_;
   std::vector<ConnectionId> dirty_;
   std::vector<ConnectionId> read_again_;
   std::vector<ConnectionId> answered_;

@@ -63,6 +63,8 @@ struct ServerMetrics {
       metrics.counter("sse_server_tls_resumed_total", "completed TLS handshakes that resumed an earlier session");
   Counter& tls_failures = metrics.counter("sse_server_tls_failures_total",
                                           "failed TLS handshakes, including plain HTTP requests sent to a TLS port");
+  Counter& tls_abandoned = metrics.counter("sse_server_tls_abandoned_total",
+                                           "TLS handshakes skipped because the client disconnected while it waited");
   Counter& tls_timeouts = metrics.counter("sse_server_tls_timeouts_total", "TLS handshakes that timed out");
   Gauge& http2_connections = metrics.gauge("sse_server_http2_connections", "open HTTP/2 connections");
   Gauge& http2_streams =

@@ -11,12 +11,14 @@ namespace sse::stream {
 namespace {
 
 constexpr std::int64_t kTickUs = 250'000;
-constexpr std::size_t kPerTurn = 1024;
+constexpr std::size_t kStreamsPerTask = 4;
 
 }  // namespace
 
 Expiry::Expiry(Streamer& owner)
-    : owner_(owner), wheel_([this](std::uint32_t slot) -> Timed& { return timed_[slot]; }, now()) {}
+    : owner_(owner),
+      wheel_([this](std::uint32_t slot) -> Timed& { return timed_[slot]; }, now()),
+      tasks_(owner.loop_.scheduler(), net::Work::Teardown) {}
 
 std::uint32_t Expiry::now() const { return static_cast<std::uint32_t>(owner_.nowUs() / kTickUs); }
 
@@ -35,10 +37,13 @@ void Expiry::drop(Session& session) {
   if (session.slot() < timed_.size()) wheel_.remove(session.slot());
 }
 
-/// What is left over goes on in the next turn, so that others are served in between.
 void Expiry::tick() {
-  if (wheel_.advance(now(), kPerTurn, [this](std::uint32_t slot) { due(slot); })) return;
-  again_ = owner_.loop_.after(Duration(0), [this] { tick(); });
+  if (tasks_.empty()) advance();
+}
+
+void Expiry::advance() {
+  if (wheel_.advance(now(), kStreamsPerTask, [this](std::uint32_t slot) { due(slot); })) return;
+  tasks_.post([this] { advance(); });
 }
 
 void Expiry::due(std::uint32_t slot) {

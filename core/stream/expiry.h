@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "net/scheduler.h"
 #include "sse/loop.h"
 #include "stream/expiry_wheel.h"
 #include "stream/revoked_credentials.h"
@@ -46,13 +47,14 @@ class Expiry {
 
  private:
   [[nodiscard]] std::uint32_t now() const;
+  void advance();
   void due(std::uint32_t slot);
   bool warn(Session& session);
 
   Streamer& owner_;
   std::vector<Timed> timed_;  ///< by slot; shorter where none of the last ones ends
   ExpiryWheel wheel_;
-  Registration again_;
+  net::WorkQueue tasks_;
 };
 
 }  // namespace sse::stream

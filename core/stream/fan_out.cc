@@ -14,6 +14,9 @@
 namespace sse::stream {
 namespace {
 
+/// Returns true if a new entry was evicted before the loop could take it.
+bool isCut(const channel::Fresh& fresh) { return fresh.floor >= fresh.first || fresh.truncated_run; }
+
 iovec partOf(std::string_view chunk) { return {const_cast<char*>(chunk.data()), chunk.size()}; }
 
 }  // namespace
@@ -44,64 +47,33 @@ void Frames::clear() {
 
 namespace {
 
-constexpr std::size_t kSlice = 512;  ///< writes per turn
-constexpr std::size_t kQuota = 128;  ///< sessions of one channel before the next has its turn
+constexpr std::size_t kSessionsPerClockReading = 8;
 constexpr std::size_t kSpareWalks = 64;
 constexpr std::size_t kMostEntries = 512;  ///< of one walk, as a gathered write has IOV_MAX parts at most
 
 }  // namespace
 
+FanOut::FanOut(Streamer& owner) : owner_(owner), queue_(owner.loop_.scheduler(), net::Work::FanOut) {}
+
 bool FanOut::turn() {
-  const bool more = take();
-  std::size_t left = kSlice;
-  while (left > 0 && !walks_.empty()) {
-    const std::size_t before = left;
-    for (auto& walk : walks_) {
-      if (left == 0) break;
-      if (!walk->begun && walk->readers->walking()) continue;
-      left -= std::min(left, step(*walk, std::min(left, kQuota)));
-    }
-    endFinished();
-    if (before == left) break;
-  }
-  noteWaiting();
-  return more || !walks_.empty();
-}
-
-void FanOut::endFinished() {
-  std::vector<Readers*> deserted;
-  std::erase_if(walks_, [&](std::unique_ptr<Walk>& walk) {
-    if (walk->next < walk->readers->places() || !walk->begun) return false;
-    walk->readers->endWalk();
-    if (walk->readers->live() == 0) deserted.push_back(walk->readers);
-    letGo(*walk);
-    if (spare_.size() < kSpareWalks) spare_.push_back(std::move(walk));
-    return true;
-  });
-  for (Readers* readers : deserted) {
-    if (!walking(readers)) owner_.dropReaders(readers);
-  }
-}
-
-/// Whether the journal has more already: it wakes a loop only for what comes after a drain that left nothing.
-bool FanOut::take() {
   fresh_.clear();
   entries_.clear();
   const std::uint64_t head = owner_.journal_.takeNews(owner_.number_, fresh_, entries_);
   fetchReaders();
-  for (const auto& fresh : fresh_) {
-    if (fresh.log == owner_.journal_.broadcasts()) {
-      walkBroadcast(fresh);
-    } else if (fresh.floor == channel::ValueView::kLogFloor) {
-      wakeValueReaders(fresh.log);
-    } else {
-      begin(fresh);
-    }
+  // Broadcasts come first. Delivering a later event of a channel would move its sessions' cursors past them.
+  const auto* broadcasts = owner_.journal_.broadcasts();
+  if (const auto found = std::ranges::find(fresh_, broadcasts, &channel::Fresh::log); found != fresh_.end()) {
+    walkBroadcast(*found);
   }
-  if (walks_.empty() && owner_.to_pump_.empty() && head != 0 && head != owner_.settled_) {
+  for (const auto& fresh : fresh_) {
+    if (fresh.log == broadcasts) continue;
+    fresh.floor == channel::ValueView::kLogFloor ? wakeValueReaders(fresh.log) : begin(fresh);
+  }
+  if (queued_.empty() && !owner_.hasQueuedPumps() && head != 0 && head != owner_.settled_) {
     owner_.settled_ = head;
     owner_.grew_at_ = owner_.seconds_;
   }
+  // The journal wakes a loop only for entries that arrive after the loop has taken everything.
   return head == 0 && !fresh_.empty();
 }
 
@@ -118,12 +90,58 @@ void FanOut::fetchReaders() const {
 void FanOut::begin(const channel::Fresh& fresh) {
   const auto found = owner_.readers_.find(fresh.log);
   if (found == owner_.readers_.end()) return;
-  const bool cut = fresh.floor >= fresh.first || fresh.truncated_run;
-  if (fresh.begin == fresh.end && !cut) return;
-  Walk& walk = walkFor(found->second, fresh);
+  if (fresh.begin == fresh.end && !isCut(fresh)) return;
+  Readers& readers = found->second;
+  const bool is_direct = readers.places() <= kSmallChannel && !walking(&readers) && !queue_.scheduler().isOverdue();
+  is_direct ? deliverNow(readers, fresh) : enqueue(readers, fresh);
+}
+
+void FanOut::deliverNow(Readers& readers, const channel::Fresh& fresh) {
+  reset(small_, readers, fresh);
+  fill(small_, fresh);
+  while (!advance(small_, kSmallChannel)) {
+  }
+  account(small_);
+  end(small_);
+  if (readers.live() == 0) owner_.dropReaders(&readers);
+}
+
+void FanOut::enqueue(Readers& readers, const channel::Fresh& fresh) {
+  const auto [place, is_new] = queued_.try_emplace(&readers);
+  if (is_new) queue_.post([this, &readers] { work(readers); });
+  auto& walks = place->second;
+  Walk& walk = walkFor(walks, readers, fresh);
+  fill(walk, fresh);
+  const bool has_piled_up = walk.cut || walk.entries.size() >= kBehindEvents || walk.held >= kBehindBytes;
+  if ((walks.size() > 1 && has_piled_up) || readers.places() <= kSmallChannel) setBehind(walk, true);
+}
+
+void FanOut::work(Readers& readers) {
+  auto& walks = queued_.at(&readers);
+  Walk& walk = walks.front();
+  setBehind(walk, false);
+  bool is_done = advance(walk, kSessionsPerClockReading);
+  while (!is_done && queue_.scheduler().hasTime()) is_done = advance(walk, kSessionsPerClockReading);
+  account(walk);
+  if (is_done) {
+    end(walk);
+    spare_.size() < kSpareWalks ? spare_.splice(spare_.end(), walks, walks.begin()) : walks.pop_front();
+  }
+  if (!walks.empty()) return queue_.post([this, &readers] { work(readers); });
+  queued_.erase(&readers);
+  if (readers.live() == 0) owner_.dropReaders(&readers);
+}
+
+void FanOut::setBehind(Walk& walk, bool is_behind) {
+  if (std::exchange(walk.is_behind, is_behind) == is_behind) return;
+  is_behind ? ++walks_behind_ : --walks_behind_;
+  queue_.setBehind(walks_behind_ > 0);
+}
+
+void FanOut::fill(Walk& walk, const channel::Fresh& fresh) {
   walk.floor = fresh.floor;
   walk.lag_floor.reset();
-  walk.cut = walk.cut || cut;
+  walk.cut = walk.cut || isCut(fresh);
   if (walk.cut) return letGo(walk);
   for (std::size_t i = fresh.begin; i < fresh.end; ++i) add(walk, std::move(entries_[i]));
 }
@@ -133,9 +151,19 @@ void FanOut::wakeValueReaders(const channel::Log* log) {
   if (log == owner_.journal_.values()->anyChange()) return owner_.pump_->wakeUntracked();
   const auto found = owner_.readers_.find(log);
   if (found == owner_.readers_.end()) return;
-  for (std::size_t place = 0; place < found->second.places(); ++place) {
-    if (Session* session = found->second.at(place)) owner_.pumpSoon(*session);
+  Readers& readers = found->second;
+  const bool is_direct = readers.places() <= kSmallChannel && !queue_.scheduler().isOverdue();
+  readers.beginWalk();
+  for (std::size_t place = 0; place < readers.places(); ++place) {
+    if (Session* session = readers.at(place)) is_direct ? owner_.pumpIfCurrent(*session) : owner_.pumpSoon(*session);
   }
+  readers.endWalk();
+  if (readers.live() == 0) owner_.dropReaders(&readers);
+}
+
+void FanOut::end(Walk& walk) {
+  walk.readers->endWalk();
+  letGo(walk);
 }
 
 void FanOut::letGo(Walk& walk) {
@@ -147,18 +175,17 @@ void FanOut::letGo(Walk& walk) {
 }
 
 /// One that has not begun takes more, so that a loop which falls behind writes less often, not later and later.
-FanOut::Walk& FanOut::walkFor(Readers& readers, const channel::Fresh& fresh) {
-  const auto waiting = waiting_.find(&readers);
-  if (waiting != waiting_.end()) {
-    Walk& walk = *waiting->second;
+FanOut::Walk& FanOut::walkFor(std::list<Walk>& walks, Readers& readers, const channel::Fresh& fresh) {
+  if (!walks.empty() && !walks.back().begun) {
+    Walk& walk = walks.back();
     // What waits here is beside history.budget: sessions read it from the journal then, or are told what is gone.
     walk.cut = walk.cut || held_ > maxHeld();
     if (walk.cut || walk.entries.size() + fresh.end - fresh.begin <= kMostEntries) return walk;
   }
-  auto& walk = *walks_.emplace_back(blank());
-  walk.readers = &readers;
-  walk.first = fresh.first;
-  return walk;
+  if (spare_.empty()) spare_.emplace_back();
+  walks.splice(walks.end(), spare_, spare_.begin());
+  reset(walks.back(), readers, fresh);
+  return walks.back();
 }
 
 /// The loops mostly hold the same entries, so each may hold the whole amount unless memory is short.
@@ -182,22 +209,13 @@ void FanOut::add(Walk& walk, channel::EntryRef entry) {
   walk.entries.push_back(std::move(entry));
 }
 
-void FanOut::noteWaiting() {
-  waiting_.clear();
-  for (const auto& walk : walks_) {
-    if (!walk->begun) waiting_[walk->readers] = walk.get();
-  }
-}
-
-std::unique_ptr<FanOut::Walk> FanOut::blank() {
-  if (spare_.empty()) return std::make_unique<Walk>();
-  auto walk = std::move(spare_.back());
-  spare_.pop_back();
-  walk->next = walk->bytes = walk->delivered = walk->writes = 0;
-  walk->last = 0;
-  walk->shared = walk->alike = true;
-  walk->cut = walk->begun = false;
-  return walk;
+void FanOut::reset(Walk& walk, Readers& readers, const channel::Fresh& fresh) {
+  walk.readers = &readers;
+  walk.first = fresh.first;
+  walk.next = walk.bytes = walk.delivered = walk.writes = 0;
+  walk.last = 0;
+  walk.shared = walk.alike = true;
+  walk.cut = walk.begun = false;
 }
 
 void FanOut::walkBroadcast(const channel::Fresh& fresh) {
@@ -221,21 +239,16 @@ void FanOut::cutIfLagging(Session& session, std::uint64_t floor, std::uint64_t l
   if (session.cursor() < least) owner_.close(session, CloseReason::Slow);
 }
 
-std::size_t FanOut::step(Walk& walk, std::size_t quota) {
-  if (!walk.begun) {
-    walk.begun = true;
-    walk.readers->beginWalk();
-  }
-  const std::size_t end = std::min(walk.readers->places(), walk.next + quota);
-  const std::size_t count = end - walk.next;
-  for (; walk.next < end; ++walk.next) {
+bool FanOut::advance(Walk& walk, std::size_t count) {
+  Readers& readers = *walk.readers;
+  if (!std::exchange(walk.begun, true)) readers.beginWalk();
+  for (const std::size_t stop = std::min(readers.places(), walk.next + count); walk.next < stop; ++walk.next) {
     // The kernel's work for one write evicts what comes next from the near caches; ask for it before.
-    if (walk.next + 1 < end) __builtin_prefetch(walk.readers->at(walk.next + 1), 1);
-    Session* session = walk.readers->at(walk.next);
+    if (walk.next + 1 < readers.places()) __builtin_prefetch(readers.at(walk.next + 1), 1);
+    Session* session = readers.at(walk.next);
     if (session != nullptr && !session->closed()) deliver(walk, *session);
   }
-  account(walk);
-  return std::max<std::size_t>(count, 1);
+  return walk.next == readers.places();
 }
 
 void FanOut::deliver(Walk& walk, Session& session) {
@@ -245,8 +258,8 @@ void FanOut::deliver(Walk& walk, Session& session) {
   }
   if (session.cursor() >= walk.last && !walk.cut) return;
   const bool in_step = session.simple() && session.cursor() < walk.first && session.cursor() >= last_broadcast_;
-  if (!in_step || walk.cut) return owner_.pumpSoon(session);
-  if (!walk.shared) return concerns(walk, session) ? owner_.pumpSoon(session) : session.moveTo(walk.last);
+  if (!in_step || walk.cut) return owner_.pumpIfCurrent(session);
+  if (!walk.shared) return concerns(walk, session) ? owner_.pumpIfCurrent(session) : session.moveTo(walk.last);
   if (session.gzipped()) return deliverPacked(walk, session);
   Frames& frames = framesFor(walk, session);
   session.framing() == Framing::Data ? offer(walk, frames, session) : write(walk, frames, session);
@@ -267,7 +280,7 @@ void FanOut::deliverPacked(Walk& walk, Session& session) {
   const auto same = [&](const auto& packed) { return packed->needs == frames.packed.front()->needs; };
   // The pump puts the dictionary where it is needed.
   if (!state.takes(*frames.packed.front()) || !std::ranges::all_of(frames.packed, same))
-    return owner_.pumpSoon(session);
+    return owner_.pumpIfCurrent(session);
   session.framing() == Framing::Data ? offer(walk, frames, session) : write(walk, frames, session);
   for (std::size_t i = 0; i < walk.entries.size() && walk.entries[i]->position() <= session.cursor(); ++i) {
     state.add(*frames.packed[i]);
@@ -343,10 +356,6 @@ void FanOut::account(Walk& walk) {
   const std::int64_t took = base::nowMicroseconds() - walk.entries.front()->appendedAt();
   metrics.delivery.observe(static_cast<std::uint64_t>(std::max<std::int64_t>(took, 0)), walk.delivered);
   walk.writes = walk.bytes = walk.delivered = 0;
-}
-
-bool FanOut::walking(const Readers* readers) const {
-  return std::ranges::any_of(walks_, [readers](const auto& walk) { return walk->readers == readers; });
 }
 
 }  // namespace sse::stream

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 #include "channel/entry.h"
 #include "channel/journal.h"
 #include "net/outlet.h"
+#include "net/scheduler.h"
 #include "stream/gzip.h"
 #include "stream/readers.h"
 
@@ -39,17 +41,25 @@ struct Frames {
 class Session;
 class Streamer;
 
-/// Live delivery on one loop: takes what the journal has for it and walks the readers of each channel, a slice per
-/// turn, so that a large channel starves nobody. Entries that came together leave in one gathered write, whose parts
-/// are made once per walk. Sessions that are not in step are left to the pump. Owned by the Streamer. [loop]
+/// Live delivery on one loop. It takes the new entries from the journal, and *walks* the readers of each channel.
+/// Entries that arrived together are sent in one gathered write, whose parts are prepared once per walk. Sessions that
+/// need anything else are passed to the pump. Owned by the Streamer. [loop]
+///
+/// Small channels are delivered at once. The others take turns as bulk work, one walk of each at a time.
 class FanOut {
  public:
-  explicit FanOut(Streamer& owner) : owner_(owner) {}
+  /// A channel with at most this many sessions on the loop is small.
+  static constexpr std::size_t kSmallChannel = 16;
+  /// The fan-out is behind if this much has been published to a channel during one walk.
+  static constexpr std::size_t kBehindEvents = 64;
+  static constexpr std::size_t kBehindBytes = 256 << 10;
 
-  /// Takes what is new, delivers a slice; true when walks are left.
+  explicit FanOut(Streamer& owner);
+
+  /// Takes the new entries, and delivers or queues them. Returns true if the journal has more.
   bool turn();
-  /// A channel without sessions is about to go: nothing may point to it any more.
-  [[nodiscard]] bool walking(const Readers* readers) const;
+  /// Returns true if the channel has a walk, in which case its Readers must not be destroyed.
+  [[nodiscard]] bool walking(const Readers* readers) const { return readers->walking() || queued_.contains(readers); }
 
  private:
   struct Walk {
@@ -68,24 +78,30 @@ class FanOut {
     bool alike = true;   ///< and every kind of client the same bytes
     bool cut = false;    ///< something new fell away before it could be taken
     bool begun = false;
-    // Of the slice under way.
+    bool is_behind = false;  ///< counted in `walks_behind_`
+    // Of the current step.
     std::size_t delivered = 0;
     std::size_t writes = 0;
     std::size_t bytes = 0;
   };
 
-  bool take();
   void fetchReaders() const;
   void begin(const channel::Fresh& fresh);
   void wakeValueReaders(const channel::Log* log);
-  Walk& walkFor(Readers& readers, const channel::Fresh& fresh);
+  void deliverNow(Readers& readers, const channel::Fresh& fresh);
+  void enqueue(Readers& readers, const channel::Fresh& fresh);
+  /// Continues the channel's oldest walk for one step of the scheduler.
+  void work(Readers& readers);
+  Walk& walkFor(std::list<Walk>& walks, Readers& readers, const channel::Fresh& fresh);
+  void fill(Walk& walk, const channel::Fresh& fresh);
+  void setBehind(Walk& walk, bool is_behind);
   /// Bytes of the entries of all walks before those that wait let go.
   [[nodiscard]] std::size_t maxHeld() const;
   void add(Walk& walk, channel::EntryRef entry);
   void letGo(Walk& walk);
-  void noteWaiting();
   void walkBroadcast(const channel::Fresh& fresh);
-  std::size_t step(Walk& walk, std::size_t quota);
+  /// Delivers to the next `count` sessions. Returns true if the walk has reached the last one.
+  bool advance(Walk& walk, std::size_t count);
   void deliver(Walk& walk, Session& session);
   void deliverPacked(Walk& walk, Session& session);
   void write(Walk& walk, const Frames& frames, Session& session);
@@ -94,14 +110,16 @@ class FanOut {
   void offer(Walk& walk, Frames& frames, Session& session);
   static void cutShort(Walk& walk, const Frames& frames, Session& session, std::size_t left);
   void account(Walk& walk);
-  void endFinished();
-  std::unique_ptr<Walk> blank();
+  void end(Walk& walk);
+  static void reset(Walk& walk, Readers& readers, const channel::Fresh& fresh);
   [[nodiscard]] static bool concerns(const Walk& walk, const Session& session);
 
   Streamer& owner_;
-  std::vector<std::unique_ptr<Walk>> walks_;
-  std::vector<std::unique_ptr<Walk>> spare_;
-  std::unordered_map<const Readers*, Walk*> waiting_;  ///< left by the last turn: the newest not begun of each
+  net::WorkQueue queue_;                                        ///< has one task for each channel in `queued_`
+  std::unordered_map<const Readers*, std::list<Walk>> queued_;  ///< oldest first
+  std::list<Walk> spare_;
+  Walk small_;  ///< reused for each small channel
+  std::size_t walks_behind_ = 0;
   std::size_t held_ = 0;
   std::vector<channel::Fresh> fresh_;
   std::vector<channel::EntryRef> entries_;

@@ -11,10 +11,6 @@
 namespace sse::stream {
 namespace {
 
-constexpr std::size_t kRepairWorkPerTurn = 10'000;  ///< work limit per loop iteration; takes a few milliseconds
-constexpr std::size_t kWorkPerWrite = 20;
-constexpr std::size_t kBytesPerWork = 256;
-
 std::string listLines(const Session& session, std::string_view channel, const std::string& event) {
   const bool named = session.extra() != nullptr && session.extra()->named != nullptr;
   return named ? channelLine(channel) + event : event;
@@ -32,7 +28,8 @@ bool canTakeList(const Session& session) {
 PresenceRepair::PresenceRepair(Streamer& owner)
     : owner_(owner),
       repairs_(owner.metrics_.metrics.counter("sse_presence_repairs_total",
-                                              "client lists resent to streams whose list was outdated")) {}
+                                              "client lists resent to streams whose list was outdated")),
+      tasks_(owner.loop_.scheduler(), net::Work::CatchUp) {}
 
 std::string PresenceRepair::add(const Session& session) {
   if (opened_at_us_.size() <= session.slot()) opened_at_us_.resize(session.slot() + 1);
@@ -96,23 +93,24 @@ PresenceRepair::Channel* PresenceRepair::find(std::string_view presence_channel)
   return found == channels_.end() ? nullptr : found->second.get();
 }
 
+bool PresenceRepair::isAnyDue() const { return !queue_.empty() && queue_.front()->due <= owner_.loop_.now(); }
+
 void PresenceRepair::tick() {
-  work_ = 0;
-  const auto now = owner_.loop_.now();
-  while (!queue_.empty() && queue_.front()->due <= now) {
-    Channel& channel = *queue_.front();
-    if (++work_ > kRepairWorkPerTurn || !check(channel)) {
-      next_turn_ = owner_.loop_.after(Duration(0), [this] { tick(); });
-      return;
-    }
+  if (tasks_.empty() && isAnyDue()) tasks_.post([this] { checkNext(); });
+}
+
+void PresenceRepair::checkNext() {
+  Channel& channel = *queue_.front();
+  if (check(channel)) {
     queue_.pop_front();
     if (channel.lists.readers() == 0) {
       channels_.erase(channels_.find(channel.name));
     } else {
-      channel.due = now + kInterval;
+      channel.due = owner_.loop_.now() + kInterval;
       queue_.push_back(&channel);
     }
   }
+  tick();
 }
 
 bool PresenceRepair::check(Channel& channel) {
@@ -122,9 +120,7 @@ bool PresenceRepair::check(Channel& channel) {
   if (channel.lists.isSettled() && version == channel.roster_version) return true;
   const bool is_continuing = std::exchange(channel.is_sending, false);
   const auto list = presence.listOf(channel.name);
-  work_ += list.clients.size();
   if (!presence.isFullyReported(list.total)) return true;
-  work_ += channel.lists.readers();
   if (!is_continuing) {
     channel.roster_version = version;
     channel.lists.compare(list.clients);
@@ -138,10 +134,9 @@ bool PresenceRepair::sendLists(Channel& channel, const presence::Roster::Page& l
   for (const auto slot : channel.lists.outdated()) {
     Session* session = owner_.slots_[slot];
     if (session == nullptr || !canTakeList(*session)) continue;
-    // Each call sends at least one list, so that a channel with very many readers makes progress.
-    if (!event.empty() && work_ > kRepairWorkPerTurn) return false;
+    // Each call sends at least one list. It may exceed a step, because the next call has to render the list again.
+    if (!event.empty() && owner_.loop_.scheduler().isLate()) return false;
     if (event.empty()) event = presence::listEvent(channel.name, list);
-    work_ += kWorkPerWrite + list.clients.size() + event.size() / kBytesPerWork;
     channel.lists.replace(slot, list.clients);
     repairs_.add();
     owner_.own_lines_.tell(*session, listLines(*session, channel.name, event));

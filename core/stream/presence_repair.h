@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "channel/entry.h"
+#include "net/scheduler.h"
 #include "presence/presence.h"
 #include "presence/reader_lists.h"
 #include "sse/loop.h"
@@ -40,7 +41,7 @@ class PresenceRepair {
   void remove(const Session& session);
   /// Records that the stream was sent the join or leave event `move`. Call it once the event's first byte is written.
   void noteSent(const Session& session, const channel::Entry& move);
-  /// Checks the channels that are due. If that is too much work for one loop iteration, continues in later ones.
+  /// Starts to check the channels that are due, as bulk work.
   void tick();
 
  private:
@@ -49,25 +50,25 @@ class PresenceRepair {
     presence::ReaderLists lists = {};
     std::uint32_t roster_version = 0;  ///< the roster's version at the last comparison
     Clock::time_point due = {};        ///< time of the next comparison
-    /// The comparison is done, but some streams get their list in the next iteration.
+    /// The comparison is done, but some streams get their list in a later step.
     bool is_sending = false;
   };
 
   [[nodiscard]] bool mayBeDropped(const Session& session, const channel::Entry& move) const;
   Channel& track(std::string_view name);
   [[nodiscard]] Channel* find(std::string_view presence_channel) const;
-  /// Compares and repairs one channel's lists. Returns false if it reached the work limit of this loop iteration first.
+  [[nodiscard]] bool isAnyDue() const;
+  void checkNext();
+  /// Compares and repairs one channel's lists. Returns false if it ran out of time first.
   bool check(Channel& channel);
   bool sendLists(Channel& channel, const presence::Roster::Page& list);
 
   Streamer& owner_;
   Counter& repairs_;
   std::unordered_map<std::string_view, std::unique_ptr<Channel>> channels_;  ///< the key refers to Channel::name
-  std::deque<Channel*> queue_;  ///< each channel once, in the order of `due`
-  /// Work done in this loop iteration; one unit per client or stream examined.
-  std::size_t work_ = 0;
+  std::deque<Channel*> queue_;              ///< each channel once, in the order of `due`
   std::vector<std::int64_t> opened_at_us_;  ///< when each stream was opened, indexed by Session::slot
-  Registration next_turn_;
+  net::WorkQueue tasks_;
 };
 
 }  // namespace sse::stream

@@ -31,6 +31,8 @@ constexpr std::size_t kMaxUnsent = 4 << 10;
 /// An event of this size is sent from the shared entry, even if the stream has its own comments before it.
 constexpr std::size_t kMinSharedEvent = 8 << 10;
 constexpr Duration kParkedTime{50};
+/// A replay waits in a queue between its writes, and its data leaves the processor's caches, so it uses fewer writes.
+constexpr std::size_t kEventsPerReplayWrite = 128;
 
 /// Appends `block` with its first line, the id, moved to the end of its event.
 void appendWithIdLast(std::string& out, std::string_view block) {
@@ -194,9 +196,9 @@ void Pump::collectValues(Session& session, ValueReader& values) {
   addRendered(session, chunk.bytes);
 }
 
-/// A stream's first round is run when it opens, outside of the queues that limit the time per turn.
+/// A stream's first round is run when it opens, without waiting for the scheduler.
 bool Pump::mustWait(Session& session, const ValueReader& values) const {
-  if (!std::exchange(session.extras().pumped, true)) return Clock::now() - owner_.loop_.now() >= kTimePerTurn;
+  if (!std::exchange(session.extras().pumped, true)) return owner_.loop_.scheduler().isLate();
   return values.isSearching() && !searches_.isRunning();
 }
 
@@ -231,6 +233,7 @@ void Pump::collectEntries(Session& session) {
   }
   const bool copies = tapOf(session) != nullptr;
   if (copies) query.max_bytes = std::min(query.max_bytes, owner_.memory_.budget.buffers().responseSize());
+  if (!copies && !query.live) query.max_events = kEventsPerReplayWrite;
   const std::size_t first = entries_.size();
   if (read(session, query)) {
     if (copies && mustWaitForBuffers(session, first)) return;

@@ -25,9 +25,6 @@ class Streamer;
 /// the Streamer; its buffers serve all sessions of the loop in turn. [loop]
 class Pump {
  public:
-  /// How long a loop runs queued sessions before it serves its other connections.
-  static constexpr Duration kTimePerTurn{4};
-
   explicit Pump(Streamer& owner);
 
   /// One round; queues the session again where there is more and the socket takes it. With `older`, the round sends

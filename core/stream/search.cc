@@ -36,8 +36,9 @@ std::optional<std::size_t> backlogOf(const Session& session, const channel::Jour
 }  // namespace
 
 bool Search::step(const Streamer& streamer) {
+  constexpr std::size_t kStreamsPerStep = 256;
   const auto generated = channel::parseGenerated(user_);
-  const auto end = std::min(slot_ + kSlice, streamer.slots_.size());
+  const auto end = std::min(slot_ + kStreamsPerStep, streamer.slots_.size());
   while (slot_ < end) {
     const Session* session = streamer.slots_[slot_++];
     if (session == nullptr || session->closed()) continue;

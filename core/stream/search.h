@@ -22,13 +22,12 @@ struct FoundStream : StreamRecord {
 /// stream. Owned by one lookup, which passes it from loop to loop.
 class Search {
  public:
-  static constexpr std::size_t kSlice = 4096;  ///< maximum number of streams scanned per step
   static constexpr std::size_t kMaxFound = 50;
   static constexpr std::size_t kMaxBacklog = 1000;  ///< FoundStream::backlog is capped at this many events
 
   explicit Search(std::string user) : user_(std::move(user)) {}
 
-  /// Scans up to kSlice more streams of one event loop's Streamer. Returns false when all of them have been scanned;
+  /// Scans a few more streams of one event loop's Streamer. Returns false when all of them have been scanned;
   /// pass the next loop's Streamer to the following call. [loop]
   bool step(const Streamer& streamer);
 

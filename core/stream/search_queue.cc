@@ -5,20 +5,25 @@ namespace sse::stream {
 void SearchQueue::add(Stream stream) {
   if (!queued_.insert(stream.generation).second) return;
   queue_.push_back(stream);
-  if (queue_.size() == 1 && !running_) timer_ = loop_.after(Duration(0), [this] { work(); });
+  if (queue_.size() == 1 && !running_) workSoon();
+}
+
+void SearchQueue::workSoon() {
+  tasks_.post([this] { work(); });
 }
 
 void SearchQueue::work() {
-  const auto until = Clock::now() + channel::CurrentValues::kSearchSlice;
-  running_ = true;
-  while (!queue_.empty() && Clock::now() < until && values_->maySearch()) {
-    const Stream next = queue_.front();
-    queue_.pop_front();
-    queued_.erase(next.generation);
-    run_(next);
+  if (!values_->maySearch()) {
+    timer_ = loop_.after(channel::CurrentValues::kSearchPause, [this] { workSoon(); });
+    return;
   }
+  const Stream next = queue_.front();
+  queue_.pop_front();
+  queued_.erase(next.generation);
+  running_ = true;
+  run_(next);
   running_ = false;
-  if (!queue_.empty()) timer_ = loop_.after(channel::CurrentValues::kSearchPause, [this] { work(); });
+  if (!queue_.empty()) workSoon();
 }
 
 }  // namespace sse::stream

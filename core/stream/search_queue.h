@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "channel/values/current_values.h"
-#include "sse/loop.h"
+#include "net/event_loop.h"
 
 namespace sse::stream {
 
 /// Schedules the streams of current values whose reads are *searches*: reads that must try many pattern matches for
-/// each value that they find. These streams take turns in time slices. Between slices, the loop serves other streams
-/// and the journal's lock is free, so other streams never queue behind searches. Owned by the Pump. [loop]
+/// each value that they find. These streams take turns in a queue of their own, so other streams never wait behind
+/// searches. The queue pauses while the node's loops have to leave the journal's lock free. Owned by the Pump. [loop]
 class SearchQueue {
  public:
   /// Identifies a stream, which may end while it waits.
@@ -23,7 +23,7 @@ class SearchQueue {
   };
 
   /// `run` lets the stream read once. `values` may be null if no stream is ever added.
-  SearchQueue(Loop& loop, const channel::CurrentValues* values, std::function<void(Stream)> run)
+  SearchQueue(net::EventLoop& loop, const channel::CurrentValues* values, std::function<void(Stream)> run)
       : loop_(loop), values_(values), run_(std::move(run)) {}
 
   /// Queues the stream, unless it is queued already.
@@ -32,9 +32,11 @@ class SearchQueue {
   [[nodiscard]] bool isRunning() const { return running_; }
 
  private:
+  void workSoon();
   void work();
 
-  Loop& loop_;
+  net::EventLoop& loop_;
+  net::WorkQueue tasks_{loop_.scheduler(), net::Work::CatchUp};
   const channel::CurrentValues* const values_;
   const std::function<void(Stream)> run_;
   std::deque<Stream> queue_;

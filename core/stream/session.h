@@ -173,7 +173,9 @@ class alignas(64) Session final : public net::Pollable {
   // Writing. `now_s` is the loop's clock in seconds.
 
   /// As `SocketMemory::send`, for a session without an outlet.
-  ssize_t send(net::SocketMemory& sockets, std::span<const iovec> parts) { return sockets.send(socket_, parts); }
+  ssize_t send(net::SocketMemory& sockets, std::span<const iovec> parts) {
+    return last_write_ != 0 ? sockets.send(socket_, parts) : sockets.sendFirst(socket_, parts);
+  }
   void noteClosing(net::SocketMemory& sockets) { sockets.noteClosing(socket_); }
   /// Everything up to `position` is out, or is not for this client.
   void moveTo(std::uint64_t position) { cursor_ = std::max(cursor_, position); }
@@ -201,6 +203,7 @@ class alignas(64) Session final : public net::Pollable {
   bool fallBehind();
   /// Its turn in that queue has come.
   void dequeue() { queued_ = false; }
+  [[nodiscard]] bool isQueued() const { return queued_; }
   /// True if the newest id that the client keeps gets too old to resume from: then the client needs its position as an
   /// event, and counts as having got it. `grew_at`: when the journal last grew; `most`: seconds that a position may
   /// age.

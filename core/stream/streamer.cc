@@ -14,6 +14,7 @@
 #include "stream/presence_repair.h"
 #include "stream/pump.h"
 #include "stream/run_endings.h"
+#include "stream/search.h"
 #include "stream/value_reader.h"
 
 namespace sse::stream {
@@ -127,7 +128,6 @@ constexpr Duration kDrainTick{20};
 /// A drain lasts this much longer than the last stream whose connection stays open. The server then closes all idle
 /// connections, and must not do so just as a client reacts to the end of its stream with another request.
 constexpr Duration kReuseGrace{250};
-constexpr std::size_t kPumpsPerTurn = 256;
 constexpr std::size_t kManyChannels = 16;
 constexpr std::int64_t kLongestWaitMs = 60'000;  ///< for an event that a client has, and this node does not
 
@@ -296,7 +296,7 @@ void Streamer::appear(Session& session, std::vector<PresentClient> present) {
       Session* waiting = find(slot, generation);
       if (waiting == nullptr) return;
       waiting->extras().awaits_peers = false;
-      pump_->run(*waiting);
+      loop_.scheduler().isLate() ? pumpSoon(*waiting) : pump_->run(*waiting);
     });
   };
   presence_->note(present, true, hasOwnClient(session), known);
@@ -307,26 +307,21 @@ Readers& Streamer::readersOf(channel::Log* log) { return readers_.try_emplace(lo
 
 /// Leaving the journal is expensive if many streams with many channels end together, so it may wait for later turns.
 void Streamer::leave(Session& session) {
-  const bool later = session.channelCount() >= kManyChannels && Clock::now() - loop_.now() >= Pump::kTimePerTurn;
+  const bool later = session.channelCount() >= kManyChannels && loop_.scheduler().isLate();
   session.leave([&](Readers* readers, std::uint32_t place) {
     readers->remove(place);
     readers->log()->subscribers.fetch_sub(1, std::memory_order_relaxed);
     if (session.gzipped()) readers->log()->gzipped.fetch_sub(1, std::memory_order_relaxed);
     if (readers->live() > 0) return;
-    if (later) return deserted_.push_back(readers->log());
+    if (later) return deserted_.post([this, log = readers->log()] { dropDeserted(log); });
     if (!fan_out_->walking(readers)) dropReaders(readers);
   });
 }
 
-bool Streamer::dropDeserted() {
-  if (deserted_.empty()) return false;
-  const auto until = Clock::now() + Pump::kTimePerTurn;
-  for (; !deserted_.empty() && Clock::now() < until; deserted_.pop_front()) {
-    const auto found = readers_.find(deserted_.front());
-    if (found == readers_.end() || found->second.live() > 0) continue;
-    if (!fan_out_->walking(&found->second)) dropReaders(&found->second);
-  }
-  return !deserted_.empty();
+void Streamer::dropDeserted(const channel::Log* log) {
+  const auto found = readers_.find(log);
+  if (found == readers_.end() || found->second.live() > 0) return;
+  if (!fan_out_->walking(&found->second)) dropReaders(&found->second);
 }
 
 void Streamer::dropReaders(Readers* readers) {
@@ -405,23 +400,27 @@ void Streamer::closeAt(std::uint32_t slot, std::uint32_t generation, std::int64_
 }
 
 void Streamer::pumpSoon(Session& session) {
-  if (session.fallBehind()) to_pump_.push_back({session.slot(), session.generation()});
+  if (!session.fallBehind()) return;
+  auto& queue = session.pace() == Pace::Even ? live_pumps_ : catch_ups_;
+  queue.post([this, due = Due{session.slot(), session.generation()}] { pumpQueued(due); });
 }
 
-bool Streamer::pumpQueued() {
-  if (to_pump_.empty()) return false;
-  const auto until = Clock::now() + Pump::kTimePerTurn;
-  for (std::size_t left = std::min(to_pump_.size(), kPumpsPerTurn); left > 0; --left) {
-    const Due due = to_pump_.front();
-    to_pump_.pop_front();
-    Session* session = find(due.slot, due.generation);
-    if (session == nullptr) continue;
-    session->dequeue();
-    pump_->run(*session);
-    if (session->live()) session->slim();
-    if (left > 1 && Clock::now() >= until) break;
-  }
-  return !to_pump_.empty();
+void Streamer::pumpIfCurrent(Session& session) {
+  if (session.pace() != Pace::Even) return pumpSoon(session);
+  pump_->run(session);
+  if (session.live()) session.slim();
+}
+
+void Streamer::pumpQueued(Due due) {
+  Session* session = find(due.slot, due.generation);
+  if (session == nullptr) return;
+  session->dequeue();
+  const bool reads_events_live = session->pace() == Pace::Even && valuesOf(*session) == nullptr;
+  pump_->run(*session);
+  if (session->live()) session->slim();
+  // If one write is not enough for what was published while the session waited, the queue is falling behind.
+  const bool is_long = live_pumps_.size() > FanOut::kSmallChannel;
+  if (reads_events_live || !is_long) live_pumps_.setBehind(is_long && session->isQueued());
 }
 
 void Streamer::askOlder(Session& session, std::uint64_t until) {
@@ -433,9 +432,10 @@ void Streamer::askOlder(Session& session, std::uint64_t until) {
   wanted.requester = {extra.identity, extra.address_hash, extra.read_interest};
   older_->read(std::move(wanted),
                [this, slot = session.slot(), generation = session.generation()](channel::OlderEvents::Page page) {
-                 loop_.post([this, slot, generation, page = std::move(page)] {
+                 auto take = [this, slot, generation, page = std::move(page)] {
                    if (Session* waiting = find(slot, generation); waiting != nullptr) takeOlder(*waiting, page);
-                 });
+                 };
+                 loop_.post([this, take = std::move(take)]() mutable { older_pages_.post(std::move(take)); });
                });
 }
 
@@ -449,10 +449,13 @@ void Streamer::takeOlder(Session& session, const channel::OlderEvents::Page& pag
 
 bool Streamer::turn() {
   seconds_ = nowSeconds();
-  const bool walks_left = fan_out_->turn();
-  const bool pumps_left = pumpQueued();
-  const bool deserted_left = dropDeserted();
-  return walks_left || pumps_left || deserted_left;
+  return fan_out_->turn();
+}
+
+void Streamer::scan(std::shared_ptr<Search> search, std::function<void()> done) {
+  scans_.post([this, search = std::move(search), done = std::move(done)] {
+    search->step(*this) ? scan(search, done) : done();
+  });
 }
 
 /// Looks at a part of the sessions each time, all of them in a quarter of the heartbeat, so that heartbeats are spread.
@@ -461,11 +464,18 @@ void Streamer::tick() {
   expiry_->tick();
   presence_repair_->tick();
   const std::size_t rounds = std::max<std::int64_t>(settings_.heartbeat_ms / 4 / kTick.count(), 1);
-  const std::size_t share = slots_.size() / rounds + 1;
-  for (std::size_t i = 0; i < share && i < slots_.size(); ++i) {
+  heartbeats_due_ = std::min(heartbeats_due_ + slots_.size() / rounds + 1, slots_.size());
+  if (heartbeats_due_ > 0 && heartbeats_.empty()) heartbeats_.post([this] { sendHeartbeats(); });
+}
+
+void Streamer::sendHeartbeats() {
+  constexpr std::size_t kSlotsPerClockReading = 4;
+  while (heartbeats_due_ > 0) {
     if (tick_at_ >= slots_.size()) tick_at_ = 0;
     if (Session* session = slots_[tick_at_++]; session != nullptr) heartbeat(*session);
+    if (--heartbeats_due_ % kSlotsPerClockReading == 0 && !loop_.scheduler().hasTime()) break;
   }
+  if (heartbeats_due_ > 0) heartbeats_.post([this] { sendHeartbeats(); });
 }
 
 void Streamer::heartbeat(Session& session) {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -69,6 +68,7 @@ class LifeCheck {
 class FanOut;
 class PresenceRepair;
 class Pump;
+class Search;
 
 /// Where a stream starts.
 struct Start : Replay {
@@ -131,8 +131,10 @@ class Streamer {
   void drain(std::function<void(std::uint64_t position)> ending, std::function<void()> done);
   /// Closes `percent` of the streams, so that their clients resume on a node with more memory. [loop]
   void shed(std::size_t percent);
-  /// At the end of a turn: takes what is new and delivers a slice of it; true when there is more to do. [loop]
+  /// Delivers or queues the journal's new entries, at the end of a turn. Returns true if the journal has more. [loop]
   bool turn();
+  /// Scans this loop's streams as bulk work, and then calls `done`. [loop]
+  void scan(std::shared_ptr<Search> search, std::function<void()> done);
 
   /// Ends of credentials. [loop]
   [[nodiscard]] Expiry& expiry() { return *expiry_; }
@@ -186,16 +188,21 @@ class Streamer {
   [[nodiscard]] Session* find(std::uint32_t slot, std::uint32_t generation) const;
   void greetOpened();
   void pumpNow(Session& session, const channel::OlderEvents::Page* older = nullptr);
+  /// Queues the session as bulk work: for the fan-out if it has been keeping up, and otherwise for catching up.
   void pumpSoon(Session& session);
-  bool pumpQueued();
+  /// Pumps the session now if it has been keeping up, even if it is queued. Otherwise, queues it.
+  void pumpIfCurrent(Session& session);
+  void pumpQueued(Due due);
+  [[nodiscard]] bool hasQueuedPumps() const { return !live_pumps_.empty() || !catch_ups_.empty(); }
   /// Asks for events up to `until` that the journal has no more. The stream goes on when they come.
   void askOlder(Session& session, std::uint64_t until);
   void takeOlder(Session& session, const channel::OlderEvents::Page& page);
   Readers& readersOf(channel::Log* log);
   void leave(Session& session);
-  bool dropDeserted();
+  void dropDeserted(const channel::Log* log);
   void dropReaders(Readers* readers);
   void tick();
+  void sendHeartbeats();
   void heartbeat(Session& session);
   /// A comment and the position. [loop]
   void sayPosition(Session& session);
@@ -230,12 +237,18 @@ class Streamer {
   LifeCheck life_check_{*this};
   std::uint32_t seconds_ = 0;  ///< of the loop's clock, at this turn
   std::vector<Due> opened_;    ///< sessions that wait for their first write
-  std::deque<Due> to_pump_;
-  std::deque<const channel::Log*> deserted_;  ///< keys of `readers_` that lost their last session in a busy turn
+  net::WorkQueue live_pumps_{loop_.scheduler(), net::Work::FanOut};
+  net::WorkQueue heartbeats_{loop_.scheduler(), net::Work::FanOut};
+  net::WorkQueue catch_ups_{loop_.scheduler(), net::Work::CatchUp};
+  /// Pages of the event log hold memory, so they do not wait behind the other sessions that catch up.
+  net::WorkQueue older_pages_{loop_.scheduler(), net::Work::CatchUp};
+  net::WorkQueue scans_{loop_.scheduler(), net::Work::CatchUp};
+  net::WorkQueue deserted_{loop_.scheduler(), net::Work::Teardown};
   std::unique_ptr<FanOut> fan_out_;
   std::uint64_t settled_ = 0;  ///< every session in step has everything up to here
   std::uint32_t grew_at_ = 0;  ///< the second in which that last moved
   std::size_t tick_at_ = 0;
+  std::size_t heartbeats_due_ = 0;  ///< slots to check, from `tick_at_` on
   Registration ticker_;
   Drain drain_;
   SocketSink socket_sink_;

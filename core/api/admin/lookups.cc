@@ -93,8 +93,7 @@ void Lookups::walk(std::size_t index, const std::shared_ptr<stream::Search>& sea
                    const std::function<void()>& done) {
   if (index == parts_.node.loops.size()) return parts_.control.post(done);
   parts_.node.loops[index].loop->post([this, index, search, done] {
-    const bool more = search->step(*parts_.node.loops[index].streamer);
-    walk(more ? index : index + 1, search, done);
+    parts_.node.loops[index].streamer->scan(search, [this, index, search, done] { walk(index + 1, search, done); });
   });
 }
 

@@ -118,9 +118,10 @@ void ChangeHandler::run(const Request& request, const Shared& task, const std::f
     while (step && std::holds_alternative<Change>(*step)) {
       if (task->failed > kMaxFailed)
         return parts_.errors.retryLater(request, 503, "channel: the change failed repeatedly; retry later");
-      if (++task->steps > kSlice) {
+      if (++task->steps > kUsualSteps && parts_.loop.scheduler().isLate()) {
         task->steps = 0;
-        return parts_.loop.post([go_on = later(request, task, std::get<Change>(*std::move(step)))] { go_on(true); });
+        auto go_on = later(request, task, std::get<Change>(*std::move(step)));
+        return long_requests_.post([go_on = std::move(go_on)] { go_on(true); });
       }
       step = inspect(request, task, std::get<Change>(*std::move(step)));
     }

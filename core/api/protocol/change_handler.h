@@ -49,8 +49,8 @@ class ChangeHandler {
 
   /// How long a request is retried while its Edits conflict with others.
   static constexpr Duration kLongestTry{10'000};
-  /// Number of steps after which a request yields to the loop's other work.
-  static constexpr int kSlice = 64;
+  /// A request that needs more steps than this continues as bulk work when the loop is late.
+  static constexpr int kUsualSteps = 8;
 
  private:
   struct Task;
@@ -83,6 +83,7 @@ class ChangeHandler {
   [[nodiscard]] bool isPrivate(const Request& request, const Decision& decision, const std::string& channel) const;
 
   const Parts parts_;
+  net::WorkQueue long_requests_{parts_.loop.scheduler(), net::Work::CatchUp};
   /// For each channel with an Edit in flight to the event log, the callbacks (see `later`) of the waiting requests.
   std::map<std::string, std::list<std::function<void(bool)>>, std::less<>> busy_;
   std::map<const Task*, Registration> paused_;

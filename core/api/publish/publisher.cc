@@ -18,7 +18,6 @@ namespace {
 
 constexpr std::size_t kSmallBatch = 128;  ///< channels of all its lines
 constexpr std::size_t kAtOnce = 32;
-constexpr Duration kSlice{10};
 
 std::size_t channelsOfLine(const channel::EntryRef& line) {
   return line ? 1 + static_cast<std::size_t>(std::ranges::count(line->moreChannels(), '\n')) : 0;
@@ -143,24 +142,12 @@ bool Publisher::addBatch(std::vector<channel::EntryRef> lines, server::Exchange&
   waiting_.set(bytes);
   flush();
   const Waiter first{connection.hold(), connection.framing(), std::move(batch), 0, {}, true};
-  large_.push_back(std::make_shared<LargeBatch>(LargeBatch{std::move(lines), first, connection.receivedAt()}));
-  if (!timer_.active()) appendLarge();
+  enqueue(std::make_shared<LargeBatch>(LargeBatch{std::move(lines), first, connection.receivedAt()}));
   return true;
 }
 
 void Publisher::enqueue(std::shared_ptr<LargeBatch> batch) {
-  large_.push_back(std::move(batch));
-  if (!timer_.active()) timer_ = parts_.appender.loop().after(Duration(0), [this] { appendLarge(); });
-}
-
-/// Batches take turns. Between two slices the journal's lock is free for long enough that other threads get it.
-void Publisher::appendLarge() {
-  for (const auto began = Clock::now(); !large_.empty() && Clock::now() - began < kSlice;) {
-    const auto batch = std::move(large_.front());
-    large_.pop_front();
-    appendPart(batch);
-  }
-  timer_ = large_.empty() ? Registration() : parts_.appender.loop().after(Duration(1), [this] { appendLarge(); });
+  large_.post([this, batch = std::move(batch)] { appendPart(batch); });
 }
 
 /// Others wait for all that is before them in a log. So there the next part follows when the journal has this one.
@@ -182,7 +169,7 @@ void Publisher::appendPart(const std::shared_ptr<LargeBatch>& batch) {
   waiting_.set(bytes);
   if (some.empty()) return;
   const bool has_more = line < batch->lines.size();
-  if (has_more && !has_log) large_.push_back(batch);
+  if (has_more && !has_log) enqueue(batch);
   auto done = [this, waiters = std::move(waiters), rest = has_more && has_log ? batch : nullptr](
                   std::size_t index, const auto& outcome) mutable {
     answer(outcome, waiters[index]);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,6 +12,7 @@
 #include "channel/version_vector.h"
 #include "memory/buffer_budget.h"
 #include "net/pause_detector.h"
+#include "net/scheduler.h"
 #include "publish/appender.h"
 #include "server/http_server.h"
 #include "sse/log.h"
@@ -73,6 +73,7 @@ class Publisher {
     Logger& logger;
     const net::PauseDetector& pauses;
     memory::BufferBudget& buffers;
+    net::Scheduler& scheduler;
   };
 
   explicit Publisher(const Parts& parts) : parts_(parts) {}
@@ -120,7 +121,6 @@ class Publisher {
                std::int64_t deadline_ms) const;
   void append(publish::Source source);
   void enqueue(std::shared_ptr<LargeBatch> batch);
-  void appendLarge();
   void appendPart(const std::shared_ptr<LargeBatch>& batch);
   void answer(const channel::Submission& outcome, Waiter& waiter);
   void respond(const channel::Submission& outcome, Waiter& waiter);
@@ -131,10 +131,9 @@ class Publisher {
   server::HttpServer* server_ = nullptr;
   publish::Submissions submissions_;
   std::vector<Waiter> waiters_;
-  std::deque<std::shared_ptr<LargeBatch>> large_;
+  net::WorkQueue large_{parts_.scheduler, net::Work::CatchUp, net::LockUse::Constant};
   memory::Charge waiting_{parts_.buffers,
                           memory::Use::Batch};  ///< for the lines of large batches that are not appended yet
-  Registration timer_;
 };
 
 }  // namespace sse::api

@@ -76,11 +76,9 @@ void SubscribeHandler::subscribe(const Request& request, const std::shared_ptr<c
 }
 
 void SubscribeHandler::subscribe(const Request& request) {
-  if (!parts_.views.mustWaitToParse(request.head.query)) return parse(request);
+  if (!queue_.mustWait()) return parse(request);
   const auto ticket = parts_.waiting.keep(request);
-  parts_.views.add(ticket, {}, [this, ticket](bool /*ready*/) {
-    parts_.waiting.goOn(ticket, [this](const Request& asked) { parse(asked); });
-  });
+  queue_.post([this, ticket] { parts_.waiting.goOn(ticket, [this](const Request& asked) { parse(asked); }); });
 }
 
 void SubscribeHandler::parse(const Request& request) {
@@ -182,6 +180,9 @@ void SubscribeHandler::check(const Request& request, Wanted&& wanted, const Deci
   // A page on another site could open streams with the visitor's cookie and client ID. Those streams would replace the
   // visitor's own, so reject the request.
   if (as_client && parts_.authorizer.isAmbient(request) && parts_.errors.forbidForeign(request)) return;
+  if (parts_.loop.hasHangUps() && !wanted.has_awaited_hang_ups) {
+    return awaitHangUps(request, std::move(wanted), decision);
+  }
   if (!parts_.admission.isOpen(request)) return;
   if (wanted.values) return checkValues(request, std::move(wanted), decision);
   if (wanted.start.failure != nullptr) return parts_.admission.refuse(request, wanted.start.failure);
@@ -250,6 +251,14 @@ void SubscribeHandler::awaitViews(const Request& request, const Wanted& wanted, 
   });
 }
 
+void SubscribeHandler::awaitHangUps(const Request& request, Wanted&& wanted, const Decision& decision) {
+  wanted.has_awaited_hang_ups = true;
+  const auto ticket = parts_.waiting.keep(request);
+  parts_.loop.afterHangUps([this, ticket, wanted = std::move(wanted), decision] {
+    parts_.waiting.goOn(ticket, [&](const Request& asked) { checkAgain(asked, wanted, decision, ticket); });
+  });
+}
+
 void SubscribeHandler::checkAgain(const Request& request, Wanted wanted, const Decision& decision,
                                   WaitingRequests::Ticket ticket) {
   const ErrorResponder::ForUser user(parts_.errors, request, decision.identity);
@@ -266,10 +275,10 @@ void SubscribeHandler::ask(const Request& request, const Wanted& wanted, const D
                            const StartFinder::Question& question) {
   const auto ticket = parts_.waiting.keep(request);
   auto next = [this, ticket, wanted, decision](resume::ResumeRequest start) {
-    parts_.waiting.goOn(ticket, [&](const Request& asked) {
-      auto again = wanted;
-      again.start = std::move(start);
-      checkAgain(asked, std::move(again), decision, ticket);
+    auto again = wanted;
+    again.start = std::move(start);
+    queue_.runOrPost([this, ticket, again = std::move(again), decision]() mutable {
+      parts_.waiting.goOn(ticket, [&](const Request& asked) { checkAgain(asked, std::move(again), decision, ticket); });
     });
   };
   const auto requester = std::holds_alternative<resume::AskLog>(question)

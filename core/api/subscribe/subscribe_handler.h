@@ -69,6 +69,7 @@ class SubscribeHandler {
     /// The request has already waited once for this node to catch up with the event log, which it does if the client
     /// has newer values than the node.
     bool caught_up = false;
+    bool has_awaited_hang_ups = false;
   };
 
   // The steps of a subscription, in order. Each rejects the request or calls the next step, possibly asynchronously.
@@ -79,6 +80,9 @@ class SubscribeHandler {
   /// Continues with `check` once the journal has built a *view* for each of the request's patterns: a log of the events
   /// of all matching channels.
   void awaitViews(const Request& request, const Wanted& wanted, const Decision& decision);
+  /// Continues with `check` once the loop has closed the connections that hung up before the request arrived. One of
+  /// them may be this client's previous connection, which still holds its client ID and counts toward its limits.
+  void awaitHangUps(const Request& request, Wanted&& wanted, const Decision& decision);
   /// Repeats `check` for a request that has waited with `ticket`, making sure that its decision is still valid.
   void checkAgain(const Request& request, Wanted wanted, const Decision& decision, WaitingRequests::Ticket ticket);
   /// Continues with `check` once the peers or the event log have responded.
@@ -103,6 +107,8 @@ class SubscribeHandler {
                                                            const std::vector<std::string>& channels) const;
 
   const Parts parts_;
+  /// Requests that arrive in bulk on established connections, as they do from a proxy, or that continue in bulk.
+  net::WorkQueue queue_{parts_.loop.scheduler(), net::Work::Setup};
 };
 
 }  // namespace sse::api

@@ -319,3 +319,34 @@ TEST_CASE("a loop that is woken before it runs does not sleep, and many wakes ar
   loop.run();
   CHECK(turns == 1);
 }
+
+TEST_CASE("many hang-ups wait for ready requests, and do not reach a later user of the descriptor") {
+  EventLoop loop;
+  std::array<Pipe, 40> gone;
+  std::array<Told, 40> owners;
+  std::size_t notified = 0;
+  for (std::size_t i = 0; i < gone.size(); ++i) {
+    owners[i].call = [&](std::uint32_t ready) { notified += (ready & EPOLLRDHUP) != 0 ? 1 : 0; };
+    REQUIRE(loop.add(gone[i].here.get(), EPOLLIN | EPOLLRDHUP | EPOLLET, &owners[i]));
+    gone[i].there.reset();
+  }
+  const Pipe request;
+  const Pipe successor;
+  Told reader;
+  Told successors_owner;
+  successors_owner.call = [](std::uint32_t) { FAIL_CHECK("the hang-up of the previous connection arrived"); };
+  reader.call = [&](std::uint32_t) {
+    CHECK(notified < gone.size() / 2);
+    const int reused = gone.back().here.get();
+    CHECK(loop.isHangUpQueued(reused));
+    loop.remove(reused);
+    REQUIRE(::dup2(successor.here.get(), reused) == reused);
+    REQUIRE(loop.add(reused, EPOLLIN | EPOLLRDHUP | EPOLLET, &successors_owner));
+    loop.afterHangUps([&] { loop.stop(); });
+  };
+  REQUIRE(loop.add(request.here.get(), EPOLLIN | EPOLLET, &reader));
+  request.say();
+  loop.run();
+  CHECK(notified == gone.size() - 1);
+  CHECK_FALSE(loop.hasHangUps());
+}

@@ -88,6 +88,7 @@ struct ServerWorld {
         server(loop, loop_memory, answers, settings, metrics, log) {
     answers.server = &server;
     server.listen(listener(port), admission, false);
+    loop.afterEachStep([this] { server.flushStep(); });
     loop.atTurnEnd([this] {
       answers.settle();
       return server.turn();

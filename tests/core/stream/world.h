@@ -106,9 +106,10 @@ struct World {
       : book(limits), streamer(loop, loop_memory, 0, book.journal, clients, settings, metrics) {
     book.wake = [this] { loop.wake(); };
     loop.atTurnEnd([this] {
-      more_ = streamer.turn();
+      const bool more = streamer.turn();
+      more_ = more || loop.scheduler().nextTaskAt() != Clock::time_point::max();
       if (const auto call = std::exchange(behind_turn, nullptr)) call();
-      return more_.load();
+      return more;
     });
     thread_ = std::thread([this] { loop.run(); });
   }

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+
+#include "server/exchange.h"
+#include "sse/loop.h"
+
+namespace sse::server {
+
+/// Decides which new connection is read next: for its TLS handshake, or for its first request. Owned by an HttpServer,
+/// and holds each connection at most once. [loop]
+///
+/// Connections that have begun come first, which keeps few handshakes in memory. The others alternate between backends
+/// and everyone else, and within each group between the oldest and the newest. A client that arrives after a crowd is
+/// therefore served at once, and nobody in the crowd waits for ever.
+class SetupOrder {
+ public:
+  enum class Group : std::uint8_t { Begun, Backend, Other };
+  struct Entry {
+    ConnectionId id;
+    Clock::time_point since;
+  };
+  /// Clients that keep sending a few bytes must not keep new ones out.
+  static constexpr int kMaxBegunInARow = 8;
+
+  void add(Group group, const Entry& entry);
+  /// Removes and returns the next connection. The order must not be empty.
+  Entry take();
+  [[nodiscard]] bool empty() const { return begun_.empty() && backends_.entries.empty() && others_.entries.empty(); }
+
+ private:
+  struct Newcomers {
+    std::deque<Entry> entries;
+    bool takes_newest = false;
+
+    Entry take();
+  };
+
+  std::deque<Entry> begun_;
+  Newcomers backends_;
+  Newcomers others_;
+  int begun_in_a_row_ = 0;
+  bool took_backend_ = false;
+};
+
+}  // namespace sse::server
