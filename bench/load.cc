@@ -50,7 +50,7 @@ constexpr const char* kUsage = R"(usage: sse-bench-load [OPTION VALUE ...]
   --slow-runs N        number of runs of values, million, tenfold, production-tls and startup-*
                        (1, or --runs if rows are named)
   --seconds S          how long a row publishes (2; with --published 0.6, but 1.2 in log-* and 2 in production-*)
-  --fanout N  --channels N  --idle N  --stuck N  --samples N  --readers N  --users N    sizes of the rows
+  --fanout N  --channels N  --idle N  --stuck N  --samples N  --readers N  --users N  --crowd N    sizes of the rows
   --log-mib N  --startup-log-mib N     size of the event log in the rows log-* (32) and startup-* (1024)
   --quick              small sizes and one run, to test the benchmark itself
   --ours PATH          the sse-cluster executable (default: next to this program)
@@ -124,6 +124,8 @@ void apply(Options& options, const std::string& name, const std::string& value) 
     options.sizes.readers = count();
   else if (name == "--users")
     options.sizes.users = count();
+  else if (name == "--crowd")
+    options.sizes.crowd = count();
   else if (name == "--log-mib")
     options.sizes.log_bytes = count() * kMiB;
   else if (name == "--startup-log-mib")

@@ -114,18 +114,33 @@ std::vector<Line> productionLines(const char* row) {
           {{row, "private_p99_us"}, kPrivateTail}};
 }
 
-const Table kProductionHeadline{"production-headline",
-                                kBrokers,
-                                {{{"production-tls", "bytes"}, kUserMemory},
-                                 {{"production-tls", "connect_us"}, kConnectCpu},
-                                 {{"production-tls", "broadcast_us"}, kBroadcastCpu},
-                                 {{"production-tls", "private_p50_us"}, kPrivateMedian}},
-                                "Signed-in users, TLS and HTTP/2"};
+std::vector<Line> crowdLines(const char* row) {
+  return {{{row, "quiet_p99_us"}, "Latency, p99 (µs), while the crowd does nothing"},
+          {{row, "connect_p99_us"}, "… connects"},
+          {{row, "broadcast_p99_us"}, "… receives broadcasts"},
+          {{row, "disconnect_p99_us"}, "… disconnects"},
+          {{row, "resume_p99_us"}, "… resumes with 100 missed events each"},
+          {{row, "values_p99_us"}, "… loads 100 current values each"},
+          {{row, "connect_ms"}, "Time until the whole crowd is connected (ms)"},
+          {{row, "newcomer_ms"}, "Slowest publish or health check on a new connection meanwhile (ms)"}};
+}
+
+const Table kProductionHeadline{
+    "production-headline",
+    kBrokers,
+    {{{"production-tls", "bytes"}, kUserMemory},
+     {{"production-tls", "connect_us"}, kConnectCpu},
+     {{"production-tls", "broadcast_us"}, kBroadcastCpu},
+     {{"production-tls", "private_p50_us"}, kPrivateMedian},
+     {{"production-crowd-tls", "connect_p99_us"}, "Latency of a private event while 4,000 users connect, p99 (µs)"}},
+    "Signed-in users, TLS and HTTP/2"};
 
 /// Each of these tables has the name of the benchmark row that it shows.
 const std::vector<Table> kProductionTables{
     {"production-tls", kBrokers, productionLines("production-tls"), "TLS and HTTP/2"},
     {"production-plain", kBrokers, productionLines("production-plain"), "Plain HTTP/1.1"},
+    {"production-crowd-tls", kBrokers, crowdLines("production-crowd-tls"), "TLS and HTTP/2"},
+    {"production-crowd-plain", kBrokers, crowdLines("production-crowd-plain"), "Plain HTTP/1.1"},
     {"production-redis",
      {kBrokers[0]},
      {{{"production-redis", "redis_us"}, "Redis CPU per private event (µs)"},
@@ -217,7 +232,11 @@ std::string withCaption(const std::string& table, const std::string& caption) {
 }
 
 std::string productionParts(const std::vector<Record>& records, const Versions& versions) {
-  std::string text = partOf(kProductionHeadline.name, textOf(kProductionHeadline, records, versions));
+  // The headline combines two rows, and would lose lines if it were updated from only one of them.
+  const auto is_measured = [&](const Line& line) { return medianOf(records, line.figure, Ours).has_value(); };
+  const bool is_complete = std::ranges::all_of(kProductionHeadline.lines, is_measured);
+  std::string text =
+      is_complete ? partOf(kProductionHeadline.name, textOf(kProductionHeadline, records, versions)) : "";
   for (const Table& table : kProductionTables) {
     const auto runs = std::ranges::count_if(
         records, [&](const Record& record) { return record.row == table.name && record.server == Ours; });

@@ -28,8 +28,8 @@ size_t bodyLength(std::string_view head) {
 
 }  // namespace
 
-Publisher::Publisher(Poller& poller, uint16_t port, const Tls* tls)
-    : poller_(poller), fd_(connectTo(port)), tls_(tls != nullptr ? tls->dial(fd_) : nullptr) {
+Publisher::Publisher(Poller& poller, uint16_t port, const Tls* tls, size_t source)
+    : poller_(poller), fd_(connectTo(port, source)), tls_(tls != nullptr ? tls->dial(fd_) : nullptr) {
   poller_.add(fd_, EPOLLIN | EPOLLOUT, *this);
 }
 

@@ -12,8 +12,8 @@ namespace sse::bench {
 /// One keep-alive connection that publishes, pipelined, and counts the answers.
 class Publisher final : public Watcher {
  public:
-  /// With `tls` it speaks TLS.
-  Publisher(Poller& poller, uint16_t port, const Tls* tls = nullptr);
+  /// With `tls` it speaks TLS. `source` is as for `connectTo`.
+  Publisher(Poller& poller, uint16_t port, const Tls* tls = nullptr, size_t source = 0);
   ~Publisher();
   Publisher(const Publisher&) = delete;
   Publisher& operator=(const Publisher&) = delete;

@@ -35,9 +35,10 @@ struct Sizes {
   uint64_t log_bytes = 32 * kMiB;
   uint64_t large_log_bytes = 1'024 * kMiB;  // for measuring startup
   size_t users = 10'000;
+  size_t crowd = 4'000;
 
   static Sizes quick() {
-    return {500, 500, 1'000, 200, 200, 10, 100, 100, 1, 0.2, 100, 25, 1, 5'000, 1'000, 8 * kMiB, 8 * kMiB, 300};
+    return {500, 500, 1'000, 200, 200, 10, 100, 100, 1, 0.2, 100, 25, 1, 5'000, 1'000, 8 * kMiB, 8 * kMiB, 300, 200};
   }
 };
 
@@ -99,6 +100,8 @@ RowResults runDurable(const Servers& servers, const Sizes& sizes);
 RowResults runProductionPlain(const Servers& servers, const Sizes& sizes);
 RowResults runProductionTls(const Servers& servers, const Sizes& sizes);
 RowResults runProductionRedis(const Servers& servers, const Sizes& sizes);
+RowResults runCrowdPlain(const Servers& servers, const Sizes& sizes);
+RowResults runCrowdTls(const Servers& servers, const Sizes& sizes);
 RowResults runLogRedis(const Servers& servers, const Sizes& sizes);
 RowResults runLogRedisRate(const Servers& servers, const Sizes& sizes);
 RowResults runLogDisk(const Servers& servers, const Sizes& sizes);

@@ -197,9 +197,10 @@ std::unique_ptr<Server> Server::telling() const {
   return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), Front::Present));
 }
 
-std::unique_ptr<Server> Server::production(bool has_tls) const {
+std::unique_ptr<Server> Server::production(bool has_tls, std::vector<std::string> flags) const {
+  for (std::string& flag : productionFlags()) flags.push_back(std::move(flag));
   const Front front = has_tls ? Front::ProductionTls : Front::Production;
-  return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), front, productionFlags()));
+  return std::unique_ptr<Server>(new Server(kind_, programs_, cpu_, Neighbours(), front, std::move(flags)));
 }
 
 std::vector<std::string> Server::ourCommand() const {

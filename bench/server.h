@@ -78,8 +78,9 @@ class Server {
   /// Another node of ours on the same CPU that tells who reads a channel.
   std::unique_ptr<Server> telling() const;
 
-  /// Another server of the same kind on the same CPU, configured for the rows production-*.
-  std::unique_ptr<Server> production(bool has_tls) const;
+  /// Another server of the same kind on the same CPU, configured for the rows production-*. Only a node of ours gets
+  /// `flags`.
+  std::unique_ptr<Server> production(bool has_tls, std::vector<std::string> flags = {}) const;
 
   ServerKind kind() const { return kind_; }
   const Programs& programs() const { return programs_; }

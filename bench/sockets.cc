@@ -88,7 +88,7 @@ int connectTo(uint16_t port, size_t source) {
   const int on = 1;
   setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  const sockaddr_in from = loopback(static_cast<uint32_t>(source % 8), 0);
+  const sockaddr_in from = loopback(source == kSeparateSource ? 8 : static_cast<uint32_t>(source % 8), 0);
   const sockaddr_in to = loopback(0, port);
   if (bind(fd, reinterpret_cast<const sockaddr*>(&from), sizeof from) != 0 ||
       connect(fd, reinterpret_cast<const sockaddr*>(&to), sizeof to) != 0) {

@@ -13,6 +13,9 @@ int64_t nowNs();
 /// A port of 127.0.0.1 that was free a moment ago.
 uint16_t freePort();
 
+/// The `source` for the address 127.0.0.9, which no other `source` selects.
+inline constexpr size_t kSeparateSource = SIZE_MAX;
+
 /// A connected TCP socket to 127.0.0.1:port. `source` picks the source address 127.0.0.(1 + source % 8), so that more
 /// connections than one address has ports are possible. Throws std::system_error.
 int connectTo(uint16_t port, size_t source = 0);

@@ -12,7 +12,6 @@ namespace sse::bench {
 namespace {
 
 constexpr size_t kPoolSize = 64;
-constexpr long kIntervalNs = 1'000'000;
 
 }  // namespace
 
@@ -36,9 +35,9 @@ void Backend::broadcast() {
   awaitResponses();
 }
 
-void Backend::start() {
+void Backend::start(long per_second) {
   due_ = sent_;
-  setInterval(kIntervalNs);
+  setInterval(1'000'000'000 / per_second);
 }
 
 void Backend::awaitSent(uint64_t count) {

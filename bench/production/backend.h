@@ -24,8 +24,8 @@ class Backend final : public Watcher {
   /// Publishes one event to the shared channel, and waits for the response. Private events must be stopped.
   void broadcast();
 
-  /// Starts to publish 1,000 private events per second, whenever the poller runs.
-  void start();
+  /// Starts to publish private events, whenever the poller runs.
+  void start(long per_second = 1'000);
   /// Runs the poller until at least `count` more private events have been sent.
   void awaitSent(uint64_t count);
   /// Stops the private events, and waits for the outstanding responses.

@@ -26,6 +26,8 @@ Browser::~Browser() {
   closeHard(fd_);
 }
 
+void Browser::hangUp() const { shutdown(fd_, SHUT_WR); }
+
 void Browser::ready(uint32_t) {
   if (is_handshaking_) flush();
   if (is_handshaking_) return;

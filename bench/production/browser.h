@@ -25,6 +25,9 @@ class Browser final : public Watcher {
   Browser(const Browser&) = delete;
   Browser& operator=(const Browser&) = delete;
 
+  /// Closes the sending side, which is what the server sees when a tab is closed. The poller must not run afterward.
+  void hangUp() const;
+
   void ready(uint32_t events) override;
 
  private:

@@ -42,11 +42,7 @@ std::string post(const std::string& target, const std::string& headers, const st
          "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
 }
 
-}  // namespace
-
-StreamRequest streamRequest(ServerKind kind, size_t user, std::string_view last_event_id) {
-  const std::string name = channelOf(user);
-  const std::string channels = R"(["all",")" + name + R"("])";
+StreamRequest browserRequest() {
   StreamRequest request;
   request.headers = {
       {"accept", "text/event-stream"},
@@ -55,6 +51,15 @@ StreamRequest streamRequest(ServerKind kind, size_t user, std::string_view last_
       {"user-agent",
        "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36"},
   };
+  return request;
+}
+
+}  // namespace
+
+StreamRequest streamRequest(ServerKind kind, size_t user, std::string_view last_event_id) {
+  const std::string name = channelOf(user);
+  const std::string channels = R"(["all",")" + name + R"("])";
+  StreamRequest request = browserRequest();
   if (kind == ServerKind::Nchan) {
     request.target = "/user/" + name;
   } else if (kind == ServerKind::Centrifugo) {
@@ -70,6 +75,22 @@ StreamRequest streamRequest(ServerKind kind, size_t user, std::string_view last_
     if (!last_event_id.empty()) request.target += "&last_event_id=" + percentEncode(last_event_id);
   }
   return request;
+}
+
+std::vector<std::string> valuesFlags() { return {"--channels", R"([{"match":"prices/*","latest":true}])"}; }
+
+StreamRequest valuesRequest(size_t user) {
+  StreamRequest request = browserRequest();
+  const std::string token = userToken(channelOf(user), R"("sse":{"subscribe":["prices/*"]})");
+  request.headers.emplace_back("authorization", "Bearer " + token);
+  request.target = "/subscribe?match=prices/*&latest=true";
+  return request;
+}
+
+std::string publishValueRequest(size_t number) {
+  std::string data = kMarker + std::string("price-") + std::to_string(number) + "-0";
+  data.resize(kEventBytes, 'x');
+  return post("/publish/prices/" + std::to_string(number), "Authorization: Bearer " + bearerToken(), data);
 }
 
 std::string publishRequest(ServerKind kind, const Stamp& stamp) {

@@ -21,6 +21,11 @@ struct StreamRequest {
 /// receives `last_event_id`, which may be empty.
 StreamRequest streamRequest(ServerKind kind, size_t user, std::string_view last_event_id);
 
+/// The flags with which sse-cluster keeps current values, and the requests that load all of them and publish one.
+std::vector<std::string> valuesFlags();
+StreamRequest valuesRequest(size_t user);
+std::string publishValueRequest(size_t number);
+
 /// What an event's data says about the event.
 struct Stamp {
   std::optional<size_t> user;  ///< the recipient; nullopt for the shared channel

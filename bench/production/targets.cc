@@ -16,6 +16,9 @@ struct Target {
   std::optional<double> max_ratio = {};
 };
 
+constexpr const char* kTlsCrowd = "production-crowd-tls";
+constexpr const char* kPlainCrowd = "production-crowd-plain";
+
 constexpr Target kTargets[] = {
     {"production-tls", "bytes", "TLS and HTTP/2: memory per user (bytes)", Nchan, 0.6},
     {"production-tls", "churn_bytes", "TLS and HTTP/2: memory per user after churn (bytes)", Nchan, 0.6},
@@ -27,6 +30,27 @@ constexpr Target kTargets[] = {
     {"production-redis", "private_p50_us", "Three nodes: latency of a private event, p50 (µs)", Previous, 0.75},
     {"production-redis", "deploy_ms", "Deploy: time until all users have caught up (ms)", Previous},
     {"production-redis", "deploy_p99_us", "Deploy: latency for users who were already there, p99 (µs)", Previous},
+    {kTlsCrowd, "connect_p99_us", "A crowd connects with TLS: latency for others, p99 (µs)", Nchan, 0.02},
+    {kTlsCrowd, "broadcast_p99_us", "A crowd receives broadcasts with TLS: latency, p99 (µs)", Nchan, 0.05},
+    {kTlsCrowd, "disconnect_p99_us", "A crowd disconnects with TLS: latency, p99 (µs)", Nchan, 0.1},
+    {kTlsCrowd, "resume_p99_us", "A crowd resumes with TLS: latency, p99 (µs)", Previous, 0.1},
+    {kTlsCrowd, "values_p99_us", "A crowd loads values with TLS: latency, p99 (µs)", Previous, 0.1},
+    {kTlsCrowd, "newcomer_ms", "A crowd connects with TLS: slowest request on a new connection (ms)", Nchan, 0.1},
+    {kTlsCrowd, "quiet_p50_us", "No crowd, with TLS: latency, p50 (µs)", Previous, 1.1},
+    {kTlsCrowd, "connect_ms", "Time for a crowd to connect with TLS (ms)", Previous, 1.1},
+    {kTlsCrowd, "broadcast_ms", "Time for a crowd to receive a broadcast with TLS (ms)", Previous, 1.1},
+    {kTlsCrowd, "resume_ms", "Time for a crowd to resume with TLS (ms)", Previous, 1.1},
+    {kTlsCrowd, "values_ms", "Time for a crowd to load values with TLS (ms)", Previous, 1.1},
+    {kPlainCrowd, "connect_p99_us", "A crowd connects without TLS: latency for others, p99 (µs)", Nchan, 1},
+    {kPlainCrowd, "broadcast_p99_us", "A crowd receives broadcasts without TLS: latency, p99 (µs)", Nchan, 0.05},
+    {kPlainCrowd, "disconnect_p99_us", "A crowd disconnects without TLS: latency, p99 (µs)", Nchan, 0.1},
+    {kPlainCrowd, "resume_p99_us", "A crowd resumes without TLS: latency, p99 (µs)", Previous, 0.1},
+    {kPlainCrowd, "values_p99_us", "A crowd loads values without TLS: latency, p99 (µs)", Previous, 0.1},
+    {kPlainCrowd, "quiet_p50_us", "No crowd, without TLS: latency, p50 (µs)", Previous, 1.1},
+    {kPlainCrowd, "connect_ms", "Time for a crowd to connect without TLS (ms)", Previous, 1.1},
+    {kPlainCrowd, "broadcast_ms", "Time for a crowd to receive a broadcast without TLS (ms)", Previous, 1.1},
+    {kPlainCrowd, "resume_ms", "Time for a crowd to resume without TLS (ms)", Previous, 1.1},
+    {kPlainCrowd, "values_ms", "Time for a crowd to load values without TLS (ms)", Previous, 1.1},
 };
 
 std::string lineOf(const Target& target, const std::vector<Record>& records) {

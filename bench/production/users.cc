@@ -6,18 +6,31 @@
 
 namespace sse::bench {
 
+void Users::open(size_t index, uint16_t port) {
+  User& user = users_[index];
+  const StreamRequest request = streamRequest(kind_, index, user.last_event_id);
+  Browser::Callbacks callbacks{.on_open = [this] { --pending_; },
+                               .on_line = [this, index](std::string_view line) { readLine(index, line); }};
+  ++pending_;
+  user.browser = std::make_unique<Browser>(poller_, connectTo(port, index), tls_, request, std::move(callbacks));
+}
+
 void Users::connect(std::span<const size_t> group, uint16_t port, size_t concurrency) {
   for (const size_t index : group) {
-    User& user = users_[index];
-    const StreamRequest request = streamRequest(kind_, index, user.last_event_id);
-    Browser::Callbacks callbacks{.on_open = [this] { --pending_; },
-                                 .on_line = [this, index](std::string_view line) { readLine(index, line); }};
-    ++pending_;
-    user.browser = std::make_unique<Browser>(poller_, connectTo(port, index), tls_, request, std::move(callbacks));
+    open(index, port);
     poller_.turn(0);  // events for the other users must not wait for the whole group
     awaitResponses(concurrency - 1);
   }
   awaitResponses(0);
+}
+
+void Users::connectAtOnce(std::span<const size_t> group, uint16_t port) {
+  for (const size_t index : group) open(index, port);
+  awaitResponses(0);
+}
+
+void Users::hangUp(std::span<const size_t> group) {
+  for (const size_t index : group) users_[index].browser->hangUp();
 }
 
 void Users::awaitResponses(size_t max_pending) {

@@ -30,6 +30,10 @@ class Users {
 
   /// Opens the streams of `group`, with at most `concurrency` requests in flight, and returns when all are open.
   void connect(std::span<const size_t> group, uint16_t port, size_t concurrency);
+  /// Like `connect`, but starts all connections before it reads from any.
+  void connectAtOnce(std::span<const size_t> group, uint16_t port);
+  /// See Browser::hangUp. Must be followed by `disconnect`.
+  void hangUp(std::span<const size_t> group);
   void disconnect(std::span<const size_t> group);
 
   /// Returns the stamp for the next event of a user, or of the shared channel. The caller must publish that event.
@@ -50,6 +54,7 @@ class Users {
     uint64_t shared_received = 0;
   };
 
+  void open(size_t index, uint16_t port);
   void awaitResponses(size_t max_pending);
   void readLine(size_t index, std::string_view line);
 
