@@ -41,7 +41,12 @@ struct NodeLoop {
         api(shared.node, number, loop, streamer),
         server(loop, memory, api, http, shared.server_metrics, shared.log) {
     api.attach(server);
-    loop.afterEachStep([this] { server.flushStep(); });
+    loop.afterEachStep([this] {
+      api.settle();
+      // Any other step may have published.
+      if (loop.scheduler().running() != net::Work::FanOut) streamer.turn();
+      server.flushStep();
+    });
     // Append, deliver, then respond. This serves subscribers first, and needs one write per connection for all
     // responses of an iteration. Peers come last, because waking the control thread costs more than a delivery.
     loop.atTurnEnd([this, after_turn = shared.after_turn] {

@@ -30,7 +30,7 @@ class Pollable {
   ~Pollable() = default;
 };
 
-/// One epoll loop, run by one thread, which owns everything registered with it. A turn is: wait, notify who is ready,
+/// One epoll loop, run by one thread, which owns everything registered with it. A turn is: wait, notify ready sockets,
 /// run what was posted, fire timers, run the turn-end hooks, destroy what was buried, and run a slice of bulk work.
 ///
 /// If many connections hang up at once, their notifications are bulk work too. That applies to descriptors that are

@@ -37,15 +37,12 @@ bool Scheduler::runSlice(const std::function<void()>& end_step) {
   const auto deadline = start + std::clamp<Clock::duration>(start - turn_start_, kSlice, kMaxSlice);
   auto time = start;
   bool has_run = false;
-  while (time < start + kMaxSlice) {
-    const bool is_extension = time >= deadline;
-    Queue* queue = pick(time, is_extension);
+  while (time < deadline || (time < start + kMaxSlice && std::ranges::any_of(ready_, &Queue::is_behind))) {
+    Queue* queue = pick(time);
     if (queue == nullptr) break;
     const auto end = step(*queue, time, end_step);
-    if (!is_extension) {
-      used_floor_ = std::max(used_floor_, queue->used);
-      queue->used += end - time;
-    }
+    used_floor_ = std::max(used_floor_, queue->used);
+    queue->used += end - time;
     time = end;
     has_run = true;
   }
@@ -53,10 +50,9 @@ bool Scheduler::runSlice(const std::function<void()>& end_step) {
   return has_run;
 }
 
-Scheduler::Queue* Scheduler::pick(Clock::time_point now, bool only_behind) const {
+Scheduler::Queue* Scheduler::pick(Clock::time_point now) const {
   Queue* next = nullptr;
   for (Queue* queue : ready_) {
-    if (only_behind && !queue->is_behind) continue;
     if (queue->lock_use == LockUse::Constant && now < lock_rests_until_) continue;
     if (next == nullptr || queue->used < next->used) next = queue;
   }

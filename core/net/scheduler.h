@@ -33,7 +33,9 @@ class Scheduler {
  public:
   static constexpr std::chrono::microseconds kStep{200};
   static constexpr std::chrono::microseconds kSlice{400};
+  /// Work that is usually short runs without queuing until its turn or step has taken this long.
   static constexpr Duration kLate{1};
+  /// The longest that a busy loop lets requests wait for a slice.
   static constexpr Duration kMaxSlice{20};
   /// Queues that use the journal's lock rest for kLockRest after each kMaxLockTime. Otherwise this thread would
   /// reacquire the lock before a waiting thread has woken up.
@@ -84,7 +86,7 @@ class Scheduler {
 
  private:
   [[nodiscard]] Clock::time_point now() const { return clock_ != nullptr ? *clock_ : Clock::now(); }
-  [[nodiscard]] Queue* pick(Clock::time_point now, bool only_behind) const;
+  [[nodiscard]] Queue* pick(Clock::time_point now) const;
   /// Returns the time at which the step ended.
   Clock::time_point step(Queue& queue, Clock::time_point start, const std::function<void()>& end_step);
   void chargeLock(Clock::time_point start, Clock::time_point end);
@@ -118,7 +120,7 @@ class WorkQueue {
   void runOrPost(std::function<void()> task) { mustWait() ? post(std::move(task)) : task(); }
   /// Returns true if new work should be posted, because doing it now would delay the turn or overtake queued tasks.
   [[nodiscard]] bool mustWait() const { return (!scheduler_.running() && !empty()) || scheduler_.isLate(); }
-  /// While a queue is behind, it alone extends each slice to kMaxSlice. That slows down the publishers on this loop,
+  /// While a queue is behind, each slice lasts up to kMaxSlice. That slows down the publishers on this loop,
   /// which would otherwise get so far ahead that subscribers lose events.
   void setBehind(bool is_behind) { queue_.is_behind = is_behind; }
 

@@ -92,6 +92,14 @@ void Connection::onReady(std::uint32_t ready) {
 
 bool Connection::hasQueuedInput() const { return awaits_setup_ || server_.loop_.isHangUpQueued(index_); }
 
+bool Connection::isAboutToRequest() const {
+  if (hasQueuedInput()) return true;
+  if (!isSettingUp() || !socket_.tls) return false;
+  if (!has_begun_) return net::hasUnreadBytes(index_);
+  // A browser also opens connections in advance, and then sends nothing.
+  return handshaking_ || net::hasUnreadBytes(index_) || net::activityOf(index_).silence < net::Seat::kMaxSilence;
+}
+
 void Connection::onStalled() { server_.remove(*this); }
 
 bool Connection::closeIdle() {
@@ -181,7 +189,7 @@ void Connection::readAll() {
 
 void Connection::readSome() {
   auto& buffer = *server_.buffer_;
-  for (int i = 0; i < HttpServer::kReadsPerTurn; ++i) {
+  do {
     if (closed_) return;
     const bool wanted = reading_ == Reading::On ? pieces_->state() == http::Parse::NeedMore : !held_ && !crammed();
     if (wanted && !unread_ && in_.empty()) received_at_ = server_.loop_.now();
@@ -201,7 +209,7 @@ void Connection::readSome() {
     }
     // The end may have been told together with the last bytes, and is told only once.
     if (got < static_cast<ssize_t>(buffer.size()) && !ending_ && !socket_.ended()) return;
-  }
+  } while (!server_.loop_.scheduler().isLate());
   server_.readAgain(*this);
 }
 

@@ -81,6 +81,8 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   }
   /// Returns true if the connection has input that waits for the loop's scheduler.
   [[nodiscard]] bool hasQueuedInput() const;
+  /// Returns true if a request is waiting to be read, or will follow a TLS handshake that is making progress.
+  [[nodiscard]] bool isAboutToRequest() const;
   [[nodiscard]] bool holdBody(std::size_t bytes);
   [[nodiscard]] bool closeUnfinished();
   /// Call this when the connection may have left the reserve.
@@ -148,6 +150,7 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   bool continued_ = false;        ///< 100 has been sent for the request under way
   bool wants_keep_alive_ = true;  ///< the current request allows further ones
   bool dirty_ = false;
+  bool reads_again_ = false;
   bool blocked_ = false;    ///< the socket is full
   bool lingering_ = false;  ///< only waits for the other side to close
   bool closed_ = false;

@@ -94,7 +94,7 @@ void Http2Connection::begin(std::string_view received) {
 
 void Http2Connection::readAll() {
   auto buffer = server_.http_.readBuffer();
-  for (int i = 0; i < HttpServer::kReadsPerTurn; ++i) {
+  do {
     if (closed_ || ending_ || broken_) return;
     const ssize_t got = socket_.receive(buffer);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
@@ -103,8 +103,8 @@ void Http2Connection::readAll() {
     // TLS returns less only after it has emptied the socket, so it would have noticed the end of the input.
     const bool is_short = static_cast<std::size_t>(got) < buffer.size();
     if (is_short && socket_.tls && !socket_.tls->ended() && !socket_.tls->broken()) return;
-  }
-  server_.read_again_.push_back({index_, generation_});
+  } while (!server_.loop_.scheduler().isLate());
+  if (!std::exchange(reads_again_, true)) server_.read_again_.push_back({index_, generation_});
 }
 
 void Http2Connection::take(std::string_view bytes) {

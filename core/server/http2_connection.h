@@ -125,6 +125,7 @@ class Http2Connection final : public net::Pollable, public Idle, private http::H
   bool noticed_ = false;
   bool farewelled_ = false;  ///< over the limit of its address, and answered: no further requests
   bool dirty_ = false;
+  bool reads_again_ = false;
   bool is_gathering_ = false;  ///< the server has scheduled a write
   bool closed_ = false;
 };

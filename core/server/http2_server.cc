@@ -61,7 +61,10 @@ bool Http2Server::turn() {
   std::vector<Name> again;
   again.swap(read_again_);
   for (const auto& name : again) {
-    if (Http2Connection* connection = at(name)) connection->readAll();
+    Http2Connection* connection = at(name);
+    if (connection == nullptr) continue;
+    connection->reads_again_ = false;
+    connection->readAll();
   }
   if (!gathering_.empty()) writeGatheredSoon();
   return more || !again.empty() || !dirty_.empty();

@@ -35,7 +35,7 @@ class Http2Server {
   /// kGatherTime, so that one write carries the events of many steps.
   void flushStep();
   static constexpr std::chrono::microseconds kGatherTime{700};
-  [[nodiscard]] bool hasWork() const { return !dirty_.empty(); }
+  [[nodiscard]] bool hasWork() const { return !dirty_.empty() || !read_again_.empty(); }
   /// Looks at a share of the connections, at all of them once in ten calls.
   void tick();
   /// Asks all clients to send further requests elsewhere.

@@ -279,7 +279,9 @@ void HttpServer::markDirty(Connection& connection) {
   dirty_.push_back(connection.id());
 }
 
-void HttpServer::readAgain(Connection& connection) { read_again_.push_back(connection.id()); }
+void HttpServer::readAgain(Connection& connection) {
+  if (!std::exchange(connection.reads_again_, true)) read_again_.push_back(connection.id());
+}
 
 void HttpServer::resumeSoon(Connection& connection) { answered_.push_back(connection.id()); }
 
@@ -337,7 +339,10 @@ bool HttpServer::turn() {
   std::vector<ConnectionId> again;
   again.swap(read_again_);
   for (const auto& id : again) {
-    if (Connection* connection = at(id)) connection->readAll();
+    Connection* connection = at(id);
+    if (connection == nullptr) continue;
+    connection->reads_again_ = false;
+    connection->readAll();
   }
   const bool more = http2_.turn();
   memory_.buffers.enforce();
@@ -436,7 +441,7 @@ void HttpServer::drain(std::function<void()> done) {
   for (auto& connection : connections_) {
     if (!connection || connection->origin_.admin) continue;
     // A request that the loop has not read yet is still served, and its connection then closes.
-    if (connection->hasQueuedInput()) continue;
+    if (connection->isAboutToRequest()) continue;
     const bool idle = connection->in_.empty() && connection->out_.empty() && !connection->held_;
     if (idle) {
       remove(*connection);
@@ -452,7 +457,8 @@ bool HttpServer::responsesDue() const {
   if (http2_.busy()) return true;
   return std::ranges::any_of(connections_, [](const auto& connection) {
     return connection && !connection->origin_.admin &&
-           (connection->held_ || !connection->out_.empty() || !connection->in_.empty() || connection->hasQueuedInput());
+           (connection->held_ || !connection->out_.empty() || !connection->in_.empty() ||
+            connection->isAboutToRequest());
   });
 }
 

@@ -81,8 +81,6 @@ class HttpServer {
   [[nodiscard]] std::size_t size() const { return open_; }
   [[nodiscard]] const ServerSettings& settings() const { return settings_; }
   [[nodiscard]] net::EventLoop& loop() { return loop_; }
-  /// Maximum number of reads from one connection before the loop serves the others.
-  static constexpr int kReadsPerTurn = 16;
 
   /// RFC 9110 6.6.1, made once a second. [loop]
   [[nodiscard]] const std::string& date();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 
@@ -11,9 +12,9 @@ namespace sse::server {
 /// Decides which new connection is read next: for its TLS handshake, or for its first request. Owned by an HttpServer,
 /// and holds each connection at most once. [loop]
 ///
-/// Connections that have begun come first, which keeps few handshakes in memory. The others alternate between backends
-/// and everyone else, and within each group between the oldest and the newest. A client that arrives after a crowd is
-/// therefore served at once, and nobody in the crowd waits for ever.
+/// Connections that have begun come first, which keeps few handshakes in memory. The others are served in the order of
+/// their arrival, unless they are a crowd. Backends then get every other turn, and the rest alternate between the
+/// oldest and the newest. A client that arrives after a crowd is therefore served at once, and nobody waits forever.
 class SetupOrder {
  public:
   enum class Group : std::uint8_t { Begun, Backend, Other };
@@ -23,25 +24,21 @@ class SetupOrder {
   };
   /// Clients that keep sending a few bytes must not keep new ones out.
   static constexpr int kMaxBegunInARow = 8;
+  /// More new connections than this are a crowd.
+  static constexpr std::size_t kCrowd = 32;
 
   void add(Group group, const Entry& entry);
   /// Removes and returns the next connection. The order must not be empty.
   Entry take();
-  [[nodiscard]] bool empty() const { return begun_.empty() && backends_.entries.empty() && others_.entries.empty(); }
+  [[nodiscard]] bool empty() const { return begun_.empty() && backends_.empty() && others_.empty(); }
 
  private:
-  struct Newcomers {
-    std::deque<Entry> entries;
-    bool takes_newest = false;
-
-    Entry take();
-  };
-
   std::deque<Entry> begun_;
-  Newcomers backends_;
-  Newcomers others_;
+  std::deque<Entry> backends_;
+  std::deque<Entry> others_;
   int begun_in_a_row_ = 0;
   bool took_backend_ = false;
+  bool took_newest_ = false;
 };
 
 }  // namespace sse::server

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/prefetch.h"
 #include "channel/frame.h"
+#include "sse/channel_pattern.h"
 #include "stream/pump.h"
 #include "stream/session.h"
 #include "stream/streamer.h"
@@ -125,11 +126,26 @@ void FanOut::work(Readers& readers) {
   account(walk);
   if (is_done) {
     end(walk);
+    for (auto& call : std::exchange(walk.on_end, {})) owner_.loop_.post(std::move(call));
     spare_.size() < kSpareWalks ? spare_.splice(spare_.end(), walks, walks.begin()) : walks.pop_front();
   }
   if (!walks.empty()) return queue_.post([this, &readers] { work(readers); });
   queued_.erase(&readers);
   if (readers.live() == 0) owner_.dropReaders(&readers);
+}
+
+void FanOut::afterWalks(std::string_view channel, std::function<void()> done) {
+  const auto left = std::make_shared<std::size_t>(1);
+  const auto count_down = [left, done = std::move(done)] {
+    if (--*left == 0) done();
+  };
+  for (auto& [readers, walks] : queued_) {
+    const auto& name = readers->log()->name();
+    if (!channel.empty() && name != channel && !ChannelPattern::isName(name)) continue;
+    ++*left;
+    walks.back().on_end.emplace_back(count_down);
+  }
+  count_down();
 }
 
 void FanOut::setBehind(Walk& walk, bool is_behind) {

@@ -4,10 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <list>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <sys/uio.h>
 #include <unordered_map>
 #include <vector>
@@ -50,14 +52,18 @@ class FanOut {
  public:
   /// A channel with at most this many sessions on the loop is small.
   static constexpr std::size_t kSmallChannel = 16;
-  /// The fan-out is behind if this much has been published to a channel during one walk.
+  /// The fan-out is behind if this much has been published to a channel during one walk. Gathering more would
+  /// not make the writes cheaper, and could fill the sockets of healthy subscribers.
   static constexpr std::size_t kBehindEvents = 64;
-  static constexpr std::size_t kBehindBytes = 256 << 10;
+  static constexpr std::size_t kBehindBytes = 32 << 10;
 
   explicit FanOut(Streamer& owner);
 
   /// Takes the new entries, and delivers or queues them. Returns true if the journal has more.
   bool turn();
+  /// Calls `done` when the walks that are queued now have ended: those that can carry events of `channel`, or all if it
+  /// is empty.
+  void afterWalks(std::string_view channel, std::function<void()> done);
   /// Returns true if the channel has a walk, in which case its Readers must not be destroyed.
   [[nodiscard]] bool walking(const Readers* readers) const { return readers->walking() || queued_.contains(readers); }
 
@@ -78,6 +84,7 @@ class FanOut {
     bool alike = true;   ///< and every kind of client the same bytes
     bool cut = false;    ///< something new fell away before it could be taken
     bool begun = false;
+    std::vector<std::function<void()>> on_end;
     bool is_behind = false;  ///< counted in `walks_behind_`
     // Of the current step.
     std::size_t delivered = 0;

@@ -401,7 +401,7 @@ void Streamer::closeAt(std::uint32_t slot, std::uint32_t generation, std::int64_
 
 void Streamer::pumpSoon(Session& session) {
   if (!session.fallBehind()) return;
-  auto& queue = session.pace() == Pace::Even ? live_pumps_ : catch_ups_;
+  auto& queue = session.pace() == Pace::Catching ? catch_ups_ : live_pumps_;
   queue.post([this, due = Due{session.slot(), session.generation()}] { pumpQueued(due); });
 }
 
@@ -415,12 +415,14 @@ void Streamer::pumpQueued(Due due) {
   Session* session = find(due.slot, due.generation);
   if (session == nullptr) return;
   session->dequeue();
-  const bool reads_events_live = session->pace() == Pace::Even && valuesOf(*session) == nullptr;
+  const Pace pace = session->pace();
+  const bool may_lose_events = valuesOf(*session) == nullptr;
   pump_->run(*session);
   if (session->live()) session->slim();
-  // If one write is not enough for what was published while the session waited, the queue is falling behind.
-  const bool is_long = live_pumps_.size() > FanOut::kSmallChannel;
-  if (reads_events_live || !is_long) live_pumps_.setBehind(is_long && session->isQueued());
+  if (pace == Pace::Catching) return;
+  // The queue is behind if its sessions have filled their sockets, or need more than one write for what is waiting.
+  const bool is_lagging = may_lose_events && (pace == Pace::Slow || session->isQueued());
+  live_pumps_.setBehind(is_lagging && live_pumps_.size() > FanOut::kSmallChannel);
 }
 
 void Streamer::askOlder(Session& session, std::uint64_t until) {
@@ -450,6 +452,13 @@ void Streamer::takeOlder(Session& session, const channel::OlderEvents::Page& pag
 bool Streamer::turn() {
   seconds_ = nowSeconds();
   return fan_out_->turn();
+}
+
+void Streamer::afterDeliveries(std::string_view channel, std::function<void()> done) {
+  // The journal does not wake the loop for entries that this call leaves, but the turn's end takes them.
+  turn();
+  fan_out_->afterWalks(channel,
+                       [this, done = std::move(done)] { live_pumps_.empty() ? done() : live_pumps_.post(done); });
 }
 
 void Streamer::scan(std::shared_ptr<Search> search, std::function<void()> done) {
@@ -506,7 +515,7 @@ void Streamer::sayPosition(Session& session) {
 
 void Streamer::drain(std::function<void(std::uint64_t)> ending, std::function<void()> done) {
   drain_ = {std::move(ending), std::move(done), live_, loop_.now() + Duration(settings_.drain_window_ms)};
-  drainTick();
+  afterDeliveries({}, [this] { drainTick(); });
 }
 
 /// Polls and other responses end by themselves.

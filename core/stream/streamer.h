@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
@@ -133,6 +134,9 @@ class Streamer {
   void shed(std::size_t percent);
   /// Delivers or queues the journal's new entries, at the end of a turn. Returns true if the journal has more. [loop]
   bool turn();
+  /// Calls `done` when the events that the journal has now were written to the streams that are keeping up. With a
+  /// `channel`, it does not wait for the large deliveries of other channels. [loop]
+  void afterDeliveries(std::string_view channel, std::function<void()> done);
   /// Scans this loop's streams as bulk work, and then calls `done`. [loop]
   void scan(std::shared_ptr<Search> search, std::function<void()> done);
 
@@ -188,7 +192,7 @@ class Streamer {
   [[nodiscard]] Session* find(std::uint32_t slot, std::uint32_t generation) const;
   void greetOpened();
   void pumpNow(Session& session, const channel::OlderEvents::Page* older = nullptr);
-  /// Queues the session as bulk work: for the fan-out if it has been keeping up, and otherwise for catching up.
+  /// Queues the session as bulk work: for the fan-out if it has caught up before, and otherwise for catching up.
   void pumpSoon(Session& session);
   /// Pumps the session now if it has been keeping up, even if it is queued. Otherwise, queues it.
   void pumpIfCurrent(Session& session);

@@ -66,7 +66,11 @@ struct ApiWorld {
     auto listener = net::listenOn(settings);
     port = net::localPort(listener.value().get());
     server.listen(std::move(listener).value(), admission, false);
-    loop.afterEachStep([this] { server.flushStep(); });
+    loop.afterEachStep([this] {
+      api.settle();
+      streamer.turn();
+      server.flushStep();
+    });
     loop.atTurnEnd([this] {
       api.settle();
       const bool deliveries = streamer.turn();

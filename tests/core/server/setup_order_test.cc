@@ -20,17 +20,22 @@ std::vector<int> takeWholeOrder(SetupOrder& order) {
 
 }  // namespace
 
-TEST_CASE("setup order: new connections alternate between the oldest and the newest") {
-  SetupOrder order;
-  addToOrder(order, SetupOrder::Group::Other, {1, 2, 3, 4, 5});
-  CHECK(takeWholeOrder(order) == std::vector{1, 5, 2, 4, 3});
-}
-
-TEST_CASE("setup order: backends get every other turn") {
+TEST_CASE("setup order: without a crowd, connections are served as they arrived") {
   SetupOrder order;
   addToOrder(order, SetupOrder::Group::Other, {1, 2});
-  addToOrder(order, SetupOrder::Group::Backend, {10, 11, 12, 13});
-  CHECK(takeWholeOrder(order) == std::vector{10, 1, 13, 2, 11, 12});
+  addToOrder(order, SetupOrder::Group::Backend, {3, 4});
+  addToOrder(order, SetupOrder::Group::Other, {5});
+  CHECK(takeWholeOrder(order) == std::vector{1, 2, 3, 4, 5});
+}
+
+TEST_CASE("setup order: in a crowd, backends get every other turn, and the newest alternate with the oldest") {
+  SetupOrder order;
+  for (int fd = 1; fd <= 100; ++fd) addToOrder(order, SetupOrder::Group::Other, {fd});
+  addToOrder(order, SetupOrder::Group::Backend, {201, 202, 203});
+  auto fds = takeWholeOrder(order);
+  CHECK(fds.size() == 103);
+  fds.resize(8);
+  CHECK(fds == std::vector{201, 100, 202, 1, 203, 99, 2, 98});
 }
 
 TEST_CASE("setup order: connections that have begun come first, but do not keep new ones out") {

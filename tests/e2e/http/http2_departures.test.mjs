@@ -37,6 +37,11 @@ class Proxy {
     assert.ok(!this.frames.closed && !this.frames.find(types.goaway), 'the connection was closed');
   }
 
+  async awaitResponses(ids) {
+    await until('the responses', () => this.frames.closed || ids.every((id) => this.frames.find(types.headers, id)));
+    await this.sync();
+  }
+
   async assertStillServed() {
     await this.sync();
     await publish(this.node, '/publish/news', { data: 'still here' });
@@ -52,17 +57,16 @@ async function pollPath(node) {
 }
 
 // A request that has no response yet counts toward the flood limit if it is reset within 100 ms.
-for (const [users, pathOn, stayMs] of [
-  ['subscribers', () => '/subscribe/quiet', 0],
-  ['waiting polls', pollPath, 120],
+for (const [users, pathOn, stay] of [
+  ['subscribers', () => '/subscribe/quiet', (proxy, ids) => proxy.awaitResponses(ids)],
+  ['waiting polls', pollPath, (proxy) => proxy.sync().then(() => pause(120))],
 ]) {
   scenario(`a connection survives the departure of 5,000 ${users}, 250 at a time`, async (stage) => {
     const node = await stage.node();
     const [proxy, path] = [await Proxy.connect(stage, node), await pathOn(node)];
     for (let round = 0; round < 20; round++) {
       const ids = proxy.open(250, path);
-      await proxy.sync();
-      await pause(stayMs);
+      await stay(proxy, ids);
       proxy.frames.send(...ids.map(cancel));
     }
     await proxy.assertStillServed();
