@@ -4,6 +4,7 @@ import { misfortunes } from '../chaos.mjs';
 import { setMemoryLimit, usageAt } from '../memory_pressure.mjs';
 import { pause } from '../wait.mjs';
 import { publishBulk } from './features/bulk_values.mjs';
+import { channelsQuery } from './features/channels.mjs';
 import { exclusively, isReadyAndConnected, markIsolated, respawn, terminate } from './processes.mjs';
 import { enableBatches, eventually, now, useSmallDiskSpans } from './world.mjs';
 
@@ -39,6 +40,21 @@ async function stuckReaders(world, { node, ms }) {
   await eventually('the readers are served', () => sockets.every(isServed), 3000).catch(() => {});
   await pause(ms);
   for (const socket of sockets) socket.destroy();
+}
+
+/** Waves of subscribers join all channels at once, which makes them large, and then leave at once. */
+async function crowd(world, { node, ms }) {
+  const waveMs = 2000;
+  const queries = [channelsQuery, `${channelsQuery}&last=20`, 'match=*'];
+  for (let elapsed = 0; elapsed < ms; elapsed += waveMs) {
+    const sockets = Array.from({ length: 300 }, (_, i) => {
+      const socket = net.connect(node.port, node.address).on('error', () => {});
+      socket.resume().write(`GET /subscribe?${queries[i % queries.length]} HTTP/1.1\r\nHost: chaos\r\n\r\n`);
+      return socket;
+    });
+    await pause(waveMs);
+    for (const socket of sockets) socket.destroy();
+  }
 }
 
 /** Takes the node through all levels of memory pressure, by lowering its limit. Other signals wait until it is over. */
@@ -104,6 +120,7 @@ export const nodeFaults = {
   /** The node's cable is pulled, so clients cannot reach it either. */
   disconnect: (world, { node, ms }) => exclusively(node.on, () => (markIsolated(node), misfortunes.cut(node, ms))),
   stuckReaders,
+  crowd,
   fullMemory,
   rollingUpgrade,
   slowRollingUpgrade,

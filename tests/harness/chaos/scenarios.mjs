@@ -108,6 +108,18 @@ const table = {
       ],
     ],
   },
+  crowd: {
+    title: 'readers lose nothing while crowds come and go, also when they resume in the middle of one',
+    transport: 'redis',
+    groups: [
+      [
+        { kind: 'crowd', node: 0, ms: 8000 },
+        { kind: 'crowd', node: 1, ms: 4000, delayMs: 2000 },
+        { kind: 'stop', node: 1, ms: 1000, delayMs: 3000 },
+        { kind: 'kill', node: 2, ms: 1500, delayMs: 5000 },
+      ],
+    ],
+  },
   'paused-node': {
     title: 'requests that waited at a paused node do not undo later changes',
     transport: 'relay',

@@ -13,6 +13,7 @@ const publishers = {
   'news/brief': BriefHttpPublisher,
 };
 const names = Object.keys(publishers);
+export const channelsQuery = names.map((name) => `channel=${name}`).join('&');
 const pattern = 'news/*';
 
 function publish(history, publisher, channel, more) {
@@ -55,7 +56,7 @@ async function startReaders(world, history) {
     // An SDK gives up if its first connection fails, which an early fault can cause.
     eventually('the SDK subscribes', () => sdk.subscribe(pattern, { match: true, lastEventId }, record), Infinity);
   }
-  const path = `/subscribe?${names.map((name) => `channel=${name}`).join('&')}`;
+  const path = `/subscribe?${channelsQuery}`;
   const record = addReader(history, 'the HTTP reader');
   const chooseNode = () => world.balancer ?? world.pick(world.nodes);
   const stream = new HttpStream(path, chooseNode, (event) => record(event, stream.nodeChanges), lastEventId);
