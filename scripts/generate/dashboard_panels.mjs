@@ -53,6 +53,12 @@ export const rows = [
         [[quantile(0.99, 'sse_stream_delivery_seconds', ', instance'), node]],
       ],
       [
+        'Queued work',
+        's',
+        '99th percentile of the time that bulk work waits for an event loop. Lasting waits mean too little CPU.',
+        [[quantile(0.99, 'sse_loop_wait_seconds', ', queue'), '{{queue}}']],
+      ],
+      [
         'Lag by node',
         's',
         'How far each node is behind the event log or its slowest relay peer. This adds to the delivery latency.',
