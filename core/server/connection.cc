@@ -94,8 +94,8 @@ bool Connection::hasQueuedInput() const { return awaits_setup_ || server_.loop_.
 
 bool Connection::isAboutToRequest() const {
   if (hasQueuedInput()) return true;
-  if (!isSettingUp() || !socket_.tls) return false;
-  if (!has_begun_) return net::hasUnreadBytes(index_);
+  if (!isSettingUp()) return false;
+  if (!has_begun_ || !socket_.tls) return net::hasUnreadBytes(index_);
   // A browser also opens connections in advance, and then sends nothing.
   return handshaking_ || net::hasUnreadBytes(index_) || net::activityOf(index_).silence < net::Seat::kMaxSilence;
 }

@@ -418,7 +418,7 @@ Counter* HttpServer::limitOf(Connection::Waiting waiting) {
 void HttpServer::expire(Connection& connection) {
   using Waiting = Connection::Waiting;
   const auto waiting = connection.waiting_;
-  if (connection.awaits_setup_) return enlist(connection, waiting);
+  if (connection.awaits_setup_ && !connection.has_begun_) return enlist(connection, waiting);
   if (waiting == Waiting::NextPublish) return enlist(connection, Waiting::LatePublish);
   const char* late = nullptr;  // of a request that has begun
   if (waiting == Waiting::Head && !connection.in_.empty())

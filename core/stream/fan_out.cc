@@ -18,6 +18,17 @@ namespace {
 /// Returns true if a new entry was evicted before the loop could take it.
 bool isCut(const channel::Fresh& fresh) { return fresh.floor >= fresh.first || fresh.truncated_run; }
 
+/// The work for one write evicts the next sessions from the processor's caches, so request them before it.
+void prefetchAfter(const Readers& readers, std::size_t place) {
+  if (place + 2 >= readers.places()) return;
+  const Session* later = readers.at(place + 2);
+  __builtin_prefetch(later, 1);
+  const Session* next = readers.at(place + 1);
+  if (next == nullptr || later == nullptr || next->framing() != Framing::Data) return;
+  base::prefetch(later);
+  base::prefetch(next->outlet());
+}
+
 iovec partOf(std::string_view chunk) { return {const_cast<char*>(chunk.data()), chunk.size()}; }
 
 }  // namespace
@@ -196,7 +207,9 @@ FanOut::Walk& FanOut::walkFor(std::list<Walk>& walks, Readers& readers, const ch
     Walk& walk = walks.back();
     // What waits here is beside history.budget: sessions read it from the journal then, or are told what is gone.
     walk.cut = walk.cut || held_ > maxHeld();
-    if (walk.cut || walk.entries.size() + fresh.end - fresh.begin <= kMostEntries) return walk;
+    // A cut, such as a deletion, must not discard the entries that this walk still has to deliver.
+    const bool fits = !isCut(fresh) && walk.entries.size() + fresh.end - fresh.begin <= kMostEntries;
+    if (walk.cut || fits) return walk;
   }
   if (spare_.empty()) spare_.emplace_back();
   walks.splice(walks.end(), spare_, spare_.begin());
@@ -259,8 +272,7 @@ bool FanOut::advance(Walk& walk, std::size_t count) {
   Readers& readers = *walk.readers;
   if (!std::exchange(walk.begun, true)) readers.beginWalk();
   for (const std::size_t stop = std::min(readers.places(), walk.next + count); walk.next < stop; ++walk.next) {
-    // The kernel's work for one write evicts what comes next from the near caches; ask for it before.
-    if (walk.next + 1 < readers.places()) __builtin_prefetch(readers.at(walk.next + 1), 1);
+    prefetchAfter(readers, walk.next);
     Session* session = readers.at(walk.next);
     if (session != nullptr && !session->closed()) deliver(walk, *session);
   }

@@ -130,6 +130,15 @@ constexpr Duration kDrainTick{20};
 constexpr Duration kReuseGrace{250};
 constexpr std::size_t kManyChannels = 16;
 constexpr std::int64_t kLongestWaitMs = 60'000;  ///< for an event that a client has, and this node does not
+/// A round delivers a limited number of events to each stream. Other channels can keep the loop busy indefinitely.
+constexpr int kMaxDeliveryRounds = 64;
+constexpr Duration kMaxDeliveryWait{1'000};
+
+/// Calls `done` when `queue` is empty, has been worked through `rounds` times, or is still busy at `deadline`.
+void whenEmpty(net::WorkQueue& queue, int rounds, Clock::time_point deadline, const std::function<void()>& done) {
+  if (queue.empty() || rounds == 0 || Clock::now() >= deadline) return done();
+  queue.post([&queue, rounds, deadline, done] { whenEmpty(queue, rounds - 1, deadline, done); });
+}
 
 }  // namespace
 
@@ -455,10 +464,11 @@ bool Streamer::turn() {
 }
 
 void Streamer::afterDeliveries(std::string_view channel, std::function<void()> done) {
-  // The journal does not wake the loop for entries that this call leaves, but the turn's end takes them.
-  turn();
-  fan_out_->afterWalks(channel,
-                       [this, done = std::move(done)] { live_pumps_.empty() ? done() : live_pumps_.post(done); });
+  for (int round = 0; round < kMaxDeliveryRounds && turn(); ++round) {
+  }
+  fan_out_->afterWalks(channel, [this, done = std::move(done)] {
+    whenEmpty(live_pumps_, kMaxDeliveryRounds, Clock::now() + kMaxDeliveryWait, done);
+  });
 }
 
 void Streamer::scan(std::shared_ptr<Search> search, std::function<void()> done) {

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import net from 'node:net';
 import { Duplex } from 'node:stream';
 import tls from 'node:tls';
-import { call, publish, text } from '../../harness/http.mjs';
+import { call, ndjson, publish, text } from '../../harness/http.mjs';
 import { connect, request, subscribe } from '../../harness/http2.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { tlsNode } from '../../harness/tls_node.mjs';
@@ -217,14 +217,17 @@ for (const [ending, end] of [
   ['the channel is deleted', (node, backend) => request(backend, 'DELETE', '/channel/news')],
   ['the node stops', (node) => node.stop()],
 ]) {
-  scenario(`a large channel receives the last event before ${ending}`, async (stage) => {
+  scenario(`a large channel receives the last events before ${ending}`, async (stage) => {
     const node = await stage.node({ drain: { window: '0s' } });
     const subscribeToTwo = () => stage.subscribe(node, '/subscribe?channel=news&channel=other');
-    const readers = await Promise.all(range(400).map(subscribeToTwo));
+    const readers = await Promise.all(range(200).map(subscribeToTwo));
     const backend = await connect(stage, node);
-    assert.equal((await request(backend, 'POST', '/publish/news', { headers: text, body: 'last' })).status, 200);
+    const body = range(200).map((data) => JSON.stringify({ channel: 'news', data }));
+    assert.equal((await request(backend, 'POST', '/publish', { headers: ndjson, body: body.join('\n') })).status, 200);
     await end(node, backend);
-    for (const reader of readers) assert.equal((await reader.next()).data, 'last');
+    for (const reader of readers) {
+      for (const data of range(body.length)) assert.equal((await reader.next()).data, String(data));
+    }
   });
 }
 
