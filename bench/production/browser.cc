@@ -29,6 +29,15 @@ Browser::~Browser() {
 void Browser::hangUp() const { shutdown(fd_, SHUT_WR); }
 
 void Browser::ready(uint32_t) {
+  try {
+    advance();
+  } catch (const std::runtime_error&) {
+    if (is_open_ || !callbacks_.on_failure) throw;
+    callbacks_.on_failure();
+  }
+}
+
+void Browser::advance() {
   if (is_handshaking_) flush();
   if (is_handshaking_) return;
   receive();

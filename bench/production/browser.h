@@ -17,6 +17,8 @@ class Browser final : public Watcher {
   struct Callbacks {
     std::function<void()> on_open;
     std::function<void(std::string_view)> on_line;
+    /// If set, it is called instead of throwing when the connection fails before the stream has opened.
+    std::function<void()> on_failure = {};
   };
 
   /// Takes ownership of the connected socket `fd`. `tls` may be null.
@@ -31,6 +33,7 @@ class Browser final : public Watcher {
   void ready(uint32_t events) override;
 
  private:
+  void advance();
   void receive();
   void flush();
   void readResponse();

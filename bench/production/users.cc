@@ -1,16 +1,18 @@
 #include "bench/production/users.h"
 
+#include <set>
 #include <stdexcept>
 
 #include "bench/sockets.h"
 
 namespace sse::bench {
 
-void Users::open(size_t index, uint16_t port) {
+void Users::open(size_t index, uint16_t port, std::function<void()> on_failure) {
   User& user = users_[index];
   const StreamRequest request = streamRequest(kind_, index, user.last_event_id);
   Browser::Callbacks callbacks{.on_open = [this] { --pending_; },
-                               .on_line = [this, index](std::string_view line) { readLine(index, line); }};
+                               .on_line = [this, index](std::string_view line) { readLine(index, line); },
+                               .on_failure = std::move(on_failure)};
   ++pending_;
   user.browser = std::make_unique<Browser>(poller_, connectTo(port, index), tls_, request, std::move(callbacks));
 }
@@ -25,8 +27,17 @@ void Users::connect(std::span<const size_t> group, uint16_t port, size_t concurr
 }
 
 void Users::connectAtOnce(std::span<const size_t> group, uint16_t port) {
-  for (const size_t index : group) open(index, port);
-  awaitResponses(0);
+  constexpr int kMaxAttempts = 3;
+  std::set<size_t> missing(group.begin(), group.end());
+  for (int attempt = 1; !missing.empty(); ++attempt) {
+    const bool may_retry = !isSseCluster(kind_) && attempt < kMaxAttempts;
+    for (const size_t index : std::exchange(missing, {})) {
+      const auto retry = [this, &missing, index] { pending_ -= missing.insert(index).second ? 1 : 0; };
+      open(index, port, may_retry ? retry : std::function<void()>());
+    }
+    awaitResponses(0);
+    for (const size_t index : missing) users_[index].browser.reset();
+  }
 }
 
 void Users::hangUp(std::span<const size_t> group) {

@@ -30,7 +30,8 @@ class Users {
 
   /// Opens the streams of `group`, with at most `concurrency` requests in flight, and returns when all are open.
   void connect(std::span<const size_t> group, uint16_t port, size_t concurrency);
-  /// Like `connect`, but starts all connections before it reads from any.
+  /// Like `connect`, but starts all connections before it reads from any. The Go servers time out handshakes that have
+  /// waited for ten seconds, so their users connect again, as browsers would.
   void connectAtOnce(std::span<const size_t> group, uint16_t port);
   /// See Browser::hangUp. Must be followed by `disconnect`.
   void hangUp(std::span<const size_t> group);
@@ -54,7 +55,7 @@ class Users {
     uint64_t shared_received = 0;
   };
 
-  void open(size_t index, uint16_t port);
+  void open(size_t index, uint16_t port, std::function<void()> on_failure = {});
   void awaitResponses(size_t max_pending);
   void readLine(size_t index, std::string_view line);
 

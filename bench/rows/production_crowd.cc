@@ -38,8 +38,7 @@ class CrowdScenario {
         yield_(std::move(yield)),
         crowd_(poller_, server, tls, sizes.crowd),
         users_(poller_, server.kind(), tls, sizes.crowd + kConnectedUsers),
-        connected_(numbersFrom(sizes.crowd)),
-        backend_(poller_, server, tls, users_, connected_) {}
+        connected_(numbersFrom(sizes.crowd)) {}
 
   RowResult run() {
     users_.connect(connected_, server_.port(), kConnectedUsers);
@@ -105,13 +104,15 @@ class CrowdScenario {
 
   /// Publishes private events to the connected users during `phase`, and then lets the next server run.
   void measure(const std::string& name, const std::function<void()>& phase, const std::function<void()>& finish = {}) {
+    // Centrifugo closes connections that stay idle during the other servers' turns.
+    Backend backend(poller_, server_, tls_, users_, connected_);
     std::vector<uint32_t> latencies;
     users_.onPrivateDelivery([&](size_t, uint32_t latency_us) { latencies.push_back(latency_us); });
     Stopwatch stopwatch(server_);
-    backend_.start(kPrivateEventsPerSecond);
+    backend.start(kPrivateEventsPerSecond);
     phase();
     stopwatch.stop();
-    backend_.stop();
+    backend.stop();
     users_.awaitEvents(connected_);
     users_.onPrivateDelivery({});
     if (finish) finish();
@@ -138,7 +139,6 @@ class CrowdScenario {
   CrowdProcess crowd_;
   Users users_;
   std::vector<size_t> connected_;
-  Backend backend_;
   RowResult result_;
 };
 
