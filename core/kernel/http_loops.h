@@ -43,7 +43,7 @@ struct NodeLoop {
     api.attach(server);
     loop.afterEachStep([this] {
       api.settle();
-      // Any other step may have published.
+      // Any step except a fan-out may have published.
       if (loop.scheduler().running() != net::Work::FanOut) streamer.turn();
       server.flushStep();
     });

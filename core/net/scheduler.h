@@ -35,7 +35,7 @@ class Scheduler {
   static constexpr std::chrono::microseconds kSlice{400};
   /// Work that is usually short runs without queuing until its turn or step has taken this long.
   static constexpr Duration kLate{1};
-  /// The longest that a busy loop lets requests wait for a slice.
+  /// Maximum duration of a slice.
   static constexpr Duration kMaxSlice{20};
   /// Queues that use the journal's lock rest for kLockRest after each kMaxLockTime. Otherwise this thread would
   /// reacquire the lock before a waiting thread has woken up.

@@ -81,7 +81,7 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   }
   /// Returns true if the connection has input that waits for the loop's scheduler.
   [[nodiscard]] bool hasQueuedInput() const;
-  /// Returns true if a request is waiting to be read, or will follow a TLS handshake that is making progress.
+  /// Returns true if a request is waiting to be read, or will follow a TLS handshake that has begun.
   [[nodiscard]] bool isAboutToRequest() const;
   [[nodiscard]] bool holdBody(std::size_t bytes);
   [[nodiscard]] bool closeUnfinished();
@@ -146,13 +146,13 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   bool peer_done_ = false;        ///< the other side sends no more
   bool first_ = true;             ///< no request has been read yet
   bool awaits_setup_ = false;     ///< it is in the server's SetupOrder
-  bool has_begun_ = false;        ///< it has been there before
+  bool has_begun_ = false;        ///< it has been read at least once
   bool continued_ = false;        ///< 100 has been sent for the request under way
   bool wants_keep_alive_ = true;  ///< the current request allows further ones
   bool dirty_ = false;
-  bool reads_again_ = false;
-  bool blocked_ = false;    ///< the socket is full
-  bool lingering_ = false;  ///< only waits for the other side to close
+  bool reads_again_ = false;  ///< it is listed for another read
+  bool blocked_ = false;      ///< the socket is full
+  bool lingering_ = false;    ///< only waits for the other side to close
   bool closed_ = false;
 };
 

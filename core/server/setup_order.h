@@ -24,7 +24,7 @@ class SetupOrder {
   };
   /// Clients that keep sending a few bytes must not keep new ones out.
   static constexpr int kMaxBegunInARow = 8;
-  /// More new connections than this are a crowd.
+  /// Up to this many new connections are served strictly in order.
   static constexpr std::size_t kCrowd = 32;
 
   void add(Group group, const Entry& entry);

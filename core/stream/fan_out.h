@@ -47,7 +47,7 @@ class Streamer;
 /// Entries that arrived together are sent in one gathered write, whose parts are prepared once per walk. Sessions that
 /// need anything else are passed to the pump. Owned by the Streamer. [loop]
 ///
-/// Small channels are delivered at once. The others take turns as bulk work, one walk of each at a time.
+/// Small channels are delivered at once. The others take turns as bulk work, one walk per channel at a time.
 class FanOut {
  public:
   /// A channel with at most this many sessions on the loop is small.

@@ -132,10 +132,10 @@ class Streamer {
   void drain(std::function<void(std::uint64_t position)> ending, std::function<void()> done);
   /// Closes `percent` of the streams, so that their clients resume on a node with more memory. [loop]
   void shed(std::size_t percent);
-  /// Delivers or queues the journal's new entries, at the end of a turn. Returns true if the journal has more. [loop]
+  /// Delivers or queues the journal's new entries. Returns true if the journal has more. [loop]
   bool turn();
-  /// Calls `done` when the events that the journal has now were written to the streams that are keeping up. With a
-  /// `channel`, it does not wait for the large deliveries of other channels. [loop]
+  /// Calls `done` once the events now in the journal have been written to the streams that are keeping up. With a
+  /// `channel`, it does not wait for the walks of other channels. It waits at most a second for the pump. [loop]
   void afterDeliveries(std::string_view channel, std::function<void()> done);
   /// Scans this loop's streams as bulk work, and then calls `done`. [loop]
   void scan(std::shared_ptr<Search> search, std::function<void()> done);
