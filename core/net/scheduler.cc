@@ -17,11 +17,11 @@ void observeTime(Histogram* histogram, Clock::duration time) {
 
 void Scheduler::reportTo(Metrics& metrics) {
   for (std::size_t i = 0; i < waits_.size(); ++i) {
-    waits_[i] = &metrics.histogram("sse_loop_wait_seconds", "time that bulk work waits in a queue of an event loop",
+    waits_[i] = &metrics.histogram("sse_net_wait_seconds", "time that bulk work waits in a queue of an event loop",
                                    {{"queue", kWorkLabels[i]}});
   }
   iterations_ = &metrics.histogram(
-      "sse_loop_iteration_seconds",
+      "sse_net_iteration_seconds",
       "duration of an event loop's iterations; a request on an established connection waits for at most one");
 }
 

@@ -15,7 +15,7 @@
 
 namespace sse::net {
 
-/// The kinds of bulk work, which are the labels of `sse_loop_wait_seconds`.
+/// The kinds of bulk work, which are the labels of `sse_net_wait_seconds`.
 enum class Work : std::uint8_t { Setup, FanOut, CatchUp, Teardown };
 
 /// How long the tasks of a queue hold the journal's lock.
@@ -61,7 +61,7 @@ class Scheduler {
   Scheduler(const Scheduler&) = delete;
   Scheduler& operator=(const Scheduler&) = delete;
 
-  /// Starts recording `sse_loop_wait_seconds` and `sse_loop_iteration_seconds`.
+  /// Starts recording `sse_net_wait_seconds` and `sse_net_iteration_seconds`.
   void reportTo(Metrics& metrics);
 
   void post(Queue& queue, std::function<void()> task);

@@ -56,7 +56,7 @@ export const rows = [
         'Queued work',
         's',
         '99th percentile of the time that bulk work waits for an event loop. Lasting waits mean too little CPU.',
-        [[quantile(0.99, 'sse_loop_wait_seconds', ', queue'), '{{queue}}']],
+        [[quantile(0.99, 'sse_net_wait_seconds', ', queue'), '{{queue}}']],
       ],
       [
         'Lag by node',

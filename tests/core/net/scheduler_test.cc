@@ -173,7 +173,7 @@ TEST_CASE("scheduler: it reports how long tasks wait and turns take") {
   WorkQueue queue(turns.scheduler, Work::Teardown);
   queue.post([&] { turns.now += 30us; });
   turns.turn(700us);
-  CHECK(metrics.histogram("sse_loop_wait_seconds", "", {{"queue", "teardown"}}).sum() == 700);
-  CHECK(metrics.histogram("sse_loop_wait_seconds", "", {{"queue", "setup"}}).sum() == 0);
-  CHECK(metrics.histogram("sse_loop_iteration_seconds", "", {}).sum() == 730);
+  CHECK(metrics.histogram("sse_net_wait_seconds", "", {{"queue", "teardown"}}).sum() == 700);
+  CHECK(metrics.histogram("sse_net_wait_seconds", "", {{"queue", "setup"}}).sum() == 0);
+  CHECK(metrics.histogram("sse_net_iteration_seconds", "", {}).sum() == 730);
 }

@@ -80,7 +80,7 @@ scenario('an event for a connected user does not wait for the handshakes of a cr
   const overtaking = (await position) - before;
   assert.ok(overtaking < 100, `${overtaking} handshakes came first`);
   await handshakes.awaitServed(crowdSize);
-  assert.ok((await metric('sse_loop_wait_seconds_count{queue="setup"}')) >= crowdSize);
+  assert.ok((await metric('sse_net_wait_seconds_count{queue="setup"}')) >= crowdSize);
 });
 
 scenario('a client that arrives after a crowd does not wait for all of it', async (stage) => {
