@@ -61,7 +61,7 @@ namespace {
 
 constexpr std::size_t kSessionsPerClockReading = 8;
 constexpr std::size_t kSpareWalks = 64;
-constexpr std::size_t kMostEntries = 512;  ///< of one walk, as a gathered write has IOV_MAX parts at most
+constexpr std::size_t kMaxWalkEntries = 512;  ///< of one walk, as a gathered write has IOV_MAX parts at most
 
 }  // namespace
 
@@ -208,7 +208,7 @@ FanOut::Walk& FanOut::walkFor(std::list<Walk>& walks, Readers& readers, const ch
     // What waits here is beside history.budget: sessions read it from the journal then, or are told what is gone.
     walk.cut = walk.cut || held_ > maxHeld();
     // A cut, such as a deletion, must not discard the entries that this walk still has to deliver.
-    const bool fits = !isCut(fresh) && walk.entries.size() + fresh.end - fresh.begin <= kMostEntries;
+    const bool fits = !isCut(fresh) && walk.entries.size() + fresh.end - fresh.begin <= kMaxWalkEntries;
     if (walk.cut || fits) return walk;
   }
   if (spare_.empty()) spare_.emplace_back();
