@@ -35,6 +35,8 @@ namespace sse {
 /// - An event is resent only if the server has certainly not stored it. If the connection breaks, a sent event is
 ///   *lost*: either it appears in the log, or its publisher receives an error that asks for a retry.
 /// - When an input plugin has to retry an event, queued input events are rejected too, so they cannot overtake it.
+/// - When a chunk of a run fails, the chunks of its channel that are queued behind it fail too, so that the log never
+///   skips a part of the text. The writer resends all of them.
 /// - A publisher receives the event ID once the event is in this node's journal. After the timeout `patience`, it is
 ///   enough that the server has stored the event.
 /// - Each ticket gets exactly one outcome. Later calls with that ticket do nothing.
@@ -87,7 +89,7 @@ class LogOutbox {
         reject(place->first, notStored(why.empty() ? "it timed out waiting for storage" : why));
         continue;
       }
-      if (place->first > barred_ || !place->second.event.isOfInput()) {
+      if (!isBarred(place->first, place->second)) {
         change(place, State::Sent);
         return Next{place->first, place->second.event};
       }
@@ -139,6 +141,7 @@ class LogOutbox {
   }
   void reject(std::uint64_t ticket, const Error& problem) {
     if (problem.code == Code::Unavailable) barBehind(ticket);
+    barChunksBehind(ticket);
     answer({.ticket = ticket, .problem = {problem.code, terms_.name + ": " + problem.text}});
   }
 
@@ -230,6 +233,8 @@ class LogOutbox {
     Identity id = {};
     bool repeated = false;
     std::string problem = {};  ///< the reason for the server's last rejection
+
+    [[nodiscard]] bool hasChunks() const { return count > 1 || event.isPiece(); }
   };
   using Open = std::map<std::uint64_t, Publish>;
 
@@ -241,6 +246,19 @@ class LogOutbox {
   void barBehind(std::uint64_t ticket) {
     const auto place = open_.find(ticket);
     if (place != open_.end() && place->second.event.isOfInput()) barred_ = std::max(barred_, open_.rbegin()->first);
+  }
+
+  void barChunksBehind(std::uint64_t ticket) {
+    const auto place = open_.find(ticket);
+    if (place == open_.end() || !place->second.hasChunks()) return;
+    chunks_barred_upto_ = open_.rbegin()->first;
+    barred_chunks_.insert_or_assign(std::string(place->second.event.channel), chunks_barred_upto_);
+  }
+
+  [[nodiscard]] bool isBarred(std::uint64_t ticket, const Publish& publish) const {
+    if (!publish.hasChunks()) return ticket <= barred_ && publish.event.isOfInput();
+    const auto barred = barred_chunks_.find(publish.event.channel);
+    return barred != barred_chunks_.end() && ticket <= barred->second;
   }
 
   /// Sets the state of a publish, and updates `waiting_` and `sent_` to match.
@@ -262,6 +280,7 @@ class LogOutbox {
       if (earlier.id.number != 0) earlier.id.number -= back;
     }
     open_.erase(place);
+    if (open_.empty() || open_.begin()->first > chunks_barred_upto_) barred_chunks_.clear();
     taken_.outcomes.push_back(std::move(outcome));
   }
 
@@ -272,6 +291,9 @@ class LogOutbox {
   std::uint64_t barred_ = 0;                            ///< input events up to this ticket are rejected, not sent
   std::multimap<std::uint64_t, std::uint64_t> stored_;  ///< tickets of stored but undelivered events, by event number
   std::uint64_t delivered_ = 0;
+  /// By channel, the ticket up to which chunks are rejected instead of sent.
+  std::map<std::string, std::uint64_t, std::less<>> barred_chunks_;
+  std::uint64_t chunks_barred_upto_ = 0;  ///< the highest of those tickets
   Clock::time_point paused_until_;
   EventsTaken taken_;
 };

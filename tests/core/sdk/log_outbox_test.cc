@@ -200,3 +200,35 @@ TEST_CASE("when an input has to repeat an event, its later ones are refused, and
   world.outbox.offer(offered, kStart);
   CHECK(world.next(kResend) == 4);
 }
+
+TEST_CASE("a failed chunk fails the chunks of its channel that are queued behind it, but not those sent again") {
+  std::string mark(83, '\0');
+  mark[16] = 1;
+  Publishing world(0);
+  std::uint64_t ticket = 0;
+  const auto offer = [&](std::string_view channel, std::string_view idempotency) {
+    EventsOffered offered;
+    offered.first = ++ticket;
+    offered.batch.events.resize(1);
+    offered.batch.events[0].channel = channel;
+    offered.batch.events[0].idempotency = idempotency;
+    world.outbox.offer(offered, kStart);
+  };
+  offer("run", mark);
+  CHECK(world.next() == 1);
+  offer("run", mark);
+  offer("other", mark);
+  offer("run", "");
+  SUBCASE("the connection breaks") {
+    world.outbox.loseAll();
+    world.outbox.rejectLost();
+  }
+  SUBCASE("the storage is full") { world.outbox.refused(1, {Code::LimitReached, "full"}, kStart); }
+  offer("run", mark);
+
+  for (const std::uint64_t sent : {3, 4, 5}) CHECK(world.next() == sent);
+  const auto outcomes = world.outcomes();
+  REQUIRE(outcomes.size() == 2);
+  CHECK(outcomes[1].ticket == 2);
+  CHECK(outcomes[1].problem.code == Code::Unavailable);
+}
