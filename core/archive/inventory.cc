@@ -12,8 +12,12 @@ void Inventory::add(const Record& record) {
     case Record::Type::Deletion: channels_[record.channels.front()] = {.cancelled_upto = number_}; return;
     case Record::Type::RunEnd: return endRun(channels_[record.channels.front()], record);
     case Record::Type::RunChunk: {
-      ++counts_.events;
       auto& channel = channels_[record.channels.front()];
+      if (record.isVerification()) {
+        if (channel.start != 0) channel.start = number_;
+        return;
+      }
+      ++counts_.events;
       channel.is_open = true;
       channel.last_chunk = number_;
       return;

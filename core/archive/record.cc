@@ -21,6 +21,7 @@ using Json = nlohmann::json;
 using Type = Record::Type;
 
 constexpr std::string_view kFormatName = "sse-cluster-export";
+constexpr std::string_view kVerificationEvent = "sse-cluster-verified";
 constexpr std::uint64_t kFormatVersion = 1;
 constexpr std::array<std::string_view, 7> kTypeNames{"event",    "run-start", "run-chunk", "run-end",
                                                      "deletion", "gap",       "value"};
@@ -203,6 +204,12 @@ Result<void> checkContent(const Record& record) {
 }
 
 }  // namespace
+
+Record Record::verification(std::string_view channel) {
+  return {.type = Type::RunChunk, .channels = {std::string(channel)}, .event = std::string(kVerificationEvent)};
+}
+
+bool Record::isVerification() const { return type == Type::RunChunk && !data && event == kVerificationEvent; }
 
 std::string lineOf(const Header& header) {
   std::string line = R"({"type":"header")";

@@ -40,6 +40,12 @@ struct Record {
   channel::Ending ending = channel::Ending::None;  ///< RunEnd only: the ending that readers saw
   std::int64_t ended_ms = 0;                       ///< RunEnd only: Unix time, or 0 if unknown
 
+  /// Returns a *verification*, which states that the channel's open run has lost nothing in the earlier Gap records for
+  /// all channels. It is a RunChunk without data, which no writer can create. A version that does not know it skips it
+  /// together with its run.
+  [[nodiscard]] static Record verification(std::string_view channel);
+  [[nodiscard]] bool isVerification() const;
+
   bool operator==(const Record&) const = default;
 };
 

@@ -50,6 +50,7 @@ void makeEnd(channel::WriterMark& mark, const Record& end) {
 
 void EntryConverter::add(Record record, Entries& out) {
   ++number_;
+  if (record.isVerification()) return;
   if (!settings_.keeps_ids) record.id.clear();
   if (record.type == Record::Type::Value) return addValue(record, out);
   const auto cancelled =

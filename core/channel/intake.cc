@@ -4,6 +4,7 @@
 #include <map>
 
 #include "channel/input_barrier.h"
+#include "sse/log_status.h"
 
 namespace sse::channel {
 namespace {
@@ -115,7 +116,7 @@ void Intake::reviewOne(Submission& submission) {
   if (run_state != nullptr && !key.empty() && !key.starts_with(kInputKey))
     idempotency_.remember(key, submission.identity, retention_.latest(), position);
   if (!stored || entry.step() == Step::None) return;
-  const bool has_arrived = position <= store_.head();
+  const bool has_arrived = position <= store_.head() && !retention_.holes.covering(submission.identity.number);
   if (has_arrived && marks.hasAccepted(position)) return;
   // The mark is stored, but this node may not know whether it was accepted. A node that started reading in the middle
   // of a run validates its marks only after loading the run from the event log. Also, evicting a channel discards its
@@ -142,7 +143,7 @@ bool Intake::addEvent(const EntryRef& entry, Arrival arrival) {
   const bool first = arrived.numberOf(epoch) == 0;
   if (epoch == own_ || !arrived.raise(arrival.identity)) return false;
   if (first && !retention_.never_came.knows(epoch)) firsts.raise(arrival.identity);
-  if (entry->kind() == EventKind::Hole && names_.followsLog()) retention_.log_loss = arrival.identity.number;
+  if (entry->kind() == EventKind::Hole && names_.followsLog()) noteHoleInLog(*entry, arrival.now_us);
   const auto key = keyOf(*entry);
   // With the relay, two nodes may publish the same event from an input. The duplicate is hidden but still gets an
   // entry, because positions depend on it.
@@ -154,6 +155,16 @@ bool Intake::addEvent(const EntryRef& entry, Arrival arrival) {
   }
   if (values_.isOn()) values_.add(entry, arrival.now_us);
   return true;
+}
+
+/// Call it before the hole is appended, while the journal's head still shows how far this node has read.
+void Intake::noteHoleInLog(const Entry& hole, std::int64_t now_us) {
+  const auto survivor = survivorOf(hole.view());
+  if (survivor && names_.base() + *survivor < store_.head()) {
+    retention_.witnessed_hole = hole.identity().number;
+    marks.rollBack(names_.base() + *survivor, now_us);
+  }
+  retention_.holes.add(hole.view());
 }
 
 std::optional<Identity> Intake::findKey(std::string_view key, std::int64_t now_us) const {
@@ -307,7 +318,9 @@ bool Intake::link(Entry& entry, const Arrival& arrival) {
     retention_.noteUntried(*view, entry);
     if (view->loops.readers != 0) wakes_.mark(*view, entry.position());
   }
-  if (is_loss && to_all) marks.noteLossAnywhere(entry.position());
+  if (is_loss && to_all) {
+    survivorOf(entry.view()) ? marks.noteBoundedHole(entry.position()) : marks.noteLossAnywhere(entry.position());
+  }
   if (entry.breaksRun() && !entry.syncLoss() && log->growth) log->growth->gap_position = entry.position();
   const bool ordinary = entry.step() == Step::None && entry.deliverable();
   if (ordinary) marks.noteOrdinary(*log, entry, arrival);

@@ -86,6 +86,7 @@ class Intake {
   };
 
   bool addEvent(const EntryRef& entry, Arrival arrival);
+  void noteHoleInLog(const Entry& hole, std::int64_t now_us);
   void dropUnkept(const Entry& entry, std::int64_t now_us);
   StoredLog* noteLoss(const Entry& loss, std::int64_t now_us);
   bool addOneLate(const EntryRef& entry, std::int64_t now_us);

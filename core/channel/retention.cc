@@ -325,7 +325,15 @@ void Retention::startAnew(std::uint64_t position) {
     forgetRun(log);
   });
   store_.broadcasts().raiseFloor(position);
-  log_loss = 0;
+  holes = {};
+  witnessed_hole = 0;
+}
+
+void Retention::distrustLog(std::uint64_t base, std::uint64_t survivor) {
+  holes.dropAfter(survivor);
+  log_begins = base;
+  // A run that this node has forgotten since it ended may be open again.
+  unknown_upto_ = std::max(unknown_upto_, forgotten_floor_);
 }
 
 void Retention::release(StoredLog& log, std::int64_t now_us) {
@@ -457,6 +465,9 @@ void Retention::updateRunState(StoredLog& log) {
   runs.written += written ? 1 : 0;
   runs.written -= std::exchange(run_state.counts_as_written, written) ? 1 : 0;
   run_state.turn->store(growing ? run->writer : 0, std::memory_order_relaxed);
+  idle_runs_.erase(run_state.idle_order);
+  run_state.idle_order = written && log_begins != 0 && run->state != Run::Writer::Here ? run->last : 0;
+  if (run_state.idle_order != 0) idle_runs_.emplace_hint(idle_runs_.end(), run_state.idle_order, &log);
   if (run_state.end_order != 0) ended_.erase(run_state.end_order);
   run_state.end_order = run != nullptr && run->ended() && !run->edited ? run->last + 1 : 0;
   if (run_state.end_order != 0) ended_.emplace(run_state.end_order, &log);

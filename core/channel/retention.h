@@ -10,11 +10,13 @@
 
 #include "channel/deleted_entries.h"
 #include "channel/limits.h"
+#include "channel/log_holes.h"
 #include "channel/lookahead.h"
 #include "channel/patterns/view_fill.h"
 #include "channel/policies.h"
 #include "channel/reading.h"
 #include "channel/runs/open_run_filter.h"
+#include "channel/runs/vanished_runs.h"
 #include "channel/store.h"
 #include "channel/stored_log.h"
 #include "channel/version_vector.h"
@@ -126,6 +128,9 @@ class Retention {
   void clear(StoredLog& log, const Identity& deletion, std::int64_t published_at);
   /// Removes all events when the journal switches to another event log. Everything up to `position` counts as lost.
   void startAnew(std::uint64_t position);
+  /// Forgets what the event log was known to contain, because it has gone back to the event number `survivor`. Its
+  /// numbers start at the position `base`.
+  void distrustLog(std::uint64_t base, std::uint64_t survivor);
   /// Call this when the last reader leaves `log`. Trims it to its history limits, and removes it if it has no state
   /// left.
   void release(StoredLog& log, std::int64_t now_us);
@@ -143,6 +148,8 @@ class Retention {
   void updateRunState(StoredLog& log);
   /// Returns the channels that are written with Edits, keyed by the position of their newest Edit.
   [[nodiscard]] const std::map<std::uint64_t, StoredLog*>& edited() const { return edited_; }
+  /// With an event log, returns the open runs without a connected writer, keyed by the position of their newest mark.
+  [[nodiscard]] const std::map<std::uint64_t, StoredLog*>& idleRuns() const { return idle_runs_; }
   /// Discards a channel's run state and events. With an event log, the state is recovered when it is next needed.
   void forgetRunState(StoredLog& log);
   /// Removes up to `max` expired entries and channels. Returns true if there is more to do.
@@ -166,8 +173,10 @@ class Retention {
   std::int64_t silence_from_us = 0;
   /// The event log has no events up to this position.
   std::uint64_t log_begins = 0;
-  /// Number of the newest event with which the event log reports a possible loss, or 0 if none is known.
-  std::uint64_t log_loss = 0;
+  LogHoles holes;
+  /// Number of the newest hole that has taken events which this node had already read, or 0.
+  std::uint64_t witnessed_hole = 0;
+  VanishedRuns vanished;
 
   /// Returns the position up to which the event log may contain runs unknown to this node, or 0 if there are none.
   [[nodiscard]] std::uint64_t unknownUpto() const { return unknown_upto_ > log_begins ? unknown_upto_ : 0; }
@@ -228,6 +237,7 @@ class Retention {
   std::map<std::uint64_t, StoredLog*> ended_;   ///< channels with an ended run, keyed by the End's position + 1
   std::uint64_t emptied_ = 0;                   ///< runs in `ended_` up to this key have only their End left
   std::map<std::uint64_t, StoredLog*> edited_;  ///< channels with Edits, keyed by the newest Edit's position
+  std::map<std::uint64_t, StoredLog*> idle_runs_;
   std::map<const StoredLog*, ViewFill> fills_;  ///< views that are still being filled with older events
 
  public:

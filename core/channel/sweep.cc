@@ -8,20 +8,6 @@ namespace {
 
 constexpr std::int64_t kReportIntervalUs = 1'000'000;
 
-/// Creates the mark that ends a run as `lost` because its writer has timed out. The mark is accepted only if no event
-/// restarts the timeout in the meantime.
-EntryRef lostEnd(const StoredLog& log) {
-  const Run& run = *log.run();
-  return entryOf(log.name(), WriterMark{.step = Step::End,
-                                        .ending = Ending::Lost,
-                                        .run = run.id,
-                                        .writer = run.writer,
-                                        .count = run.count,
-                                        .key = run.body.key,
-                                        .after = run.touched_id,
-                                        .basis = {.body = run.body.name, .bytes = run.body.bytes}});
-}
-
 }  // namespace
 
 std::size_t Retention::Sweep::advance(std::size_t max) {
@@ -123,7 +109,7 @@ std::size_t Retention::Sweep::sweepRun(StoredLog& log, std::size_t max) {
   } else if (run.ended() || run.edited) {
     owner_.forgetRun(log);
   } else {
-    owner_.overdue.push_back(lostEnd(log));
+    owner_.overdue.push_back(entryOf(log.name(), run.lostEnd()));
     owner_.ages_.add(log, owner_.latest_us_ + kReportIntervalUs);
   }
   return done;

@@ -126,8 +126,8 @@ Result<void> AdminClient::scan(const std::string& route, const std::function<Res
     cursor = head_.get("Export-Cursor", "");
     const auto streams = parseNumber<std::uint64_t>(head_.get("Export-Durable-Streams", "")).value_or(0);
     const auto evicted = parseNumber<unsigned>(head_.get("Export-Evicted", ""));
-    auto consumed =
-        consume({std::move(response->body), *percent, streams, head_.has("Export-Values-Incomplete"), evicted});
+    auto consumed = consume({std::move(response->body), *percent, streams, head_.has("Export-Values-Incomplete"),
+                             evicted, head_.has("Export-Values-Uncertain")});
     if (!consumed) return consumed;
   } while (!cursor.empty());
   return {};

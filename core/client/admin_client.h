@@ -29,6 +29,7 @@ class AdminClient {
     std::uint64_t durable_streams = 0;
     bool values_incomplete = false;
     std::optional<unsigned> evicted_percent = {};
+    bool values_uncertain = false;
   };
 
   /// The routes are appended to the path of `node`. Retries are reported on `errors`. A request fails as soon as

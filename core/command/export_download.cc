@@ -41,9 +41,9 @@ Result<void> ExportDownload::run(client::AdminClient& node) {
 
 Result<void> ExportDownload::addPage(const client::AdminClient::Page& page) {
   durable_streams_ = page.durable_streams;
-  values_incomplete_ = page.values_incomplete;
+  values_incomplete_ = page.values_incomplete || page.values_uncertain;
   evicted_percent_ = page.evicted_percent;
-  if (values_incomplete_ && !options_.accept_incomplete_values) {
+  if (page.values_incomplete && !options_.accept_incomplete_values) {
     return Error{Code::Conflict,
                  "the node's /status warns that current values may be stale or missing; publish them again if "
                  "necessary, and add --accept-incomplete-values"};

@@ -317,7 +317,7 @@ void Writer::work() {
 void Writer::finishIdlePause() {
   const auto found = snapshot();
   const auto& run = found.run;
-  const bool is_current = run.growing() && run.body.key == config_.key && !run.body.complete;
+  const bool is_current = run.growing() && run.body.key == config_.key && !run.body.complete && run.body.bytes >= at_;
   const bool has_same_config = run.timeout_ms == storedTimeoutMs(config_) && run.ttl_ms == config_.ttl_ms;
   const auto silent_ms = (base::microseconds(appender_.loop().now()) - found.active_us) / 1000;
   if (!is_current || !has_same_config || silent_ms >= refreshIntervalMs(config_)) return takeOver();
@@ -564,7 +564,10 @@ void Writer::failSuperseded() {
     return end(tryAgain("channel: a chunk was not stored; resume with the same Idempotency-Key"));
   }
   turn_.reset();
-  if (run.id == 0) return end(tryAgain("channel: this node has lost the run; resend the whole body"));
+  // Numbers only increase, so a lower one means that the event log has lost this request's Begin or Open.
+  const bool is_rolled_back = run.id < mark_.run || (run.growing() && run.id == mark_.run && run.writer < mark_.writer);
+  if (run.id == 0 || (is_rolled_back && appender_.shared().hasLog()))
+    return end(tryAgain("channel: this node has lost the run; resend the whole body"));
   const auto* body = run.find(config_.key);
   if (body != nullptr && (body->complete || (run.growing() && body == &run.body))) {
     return end(tryAgain("channel: another request with this Idempotency-Key has taken over; resend the body"));

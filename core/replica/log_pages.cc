@@ -61,6 +61,7 @@ LogPages::LogPages(const channel::PositionNames& names, Bus& bus, Loop& control,
 void LogPages::noteDeletions(const PeerEvents& message) {
   if (searches_.empty() && in_flight_.empty()) return;
   for (const auto& event : message.batch.events) {
+    if (event.kind == EventKind::Hole) searches_.clear();
     if (event.kind != EventKind::DeleteChannel) continue;
     searches_.clear();
     if (!in_flight_.empty()) deletions_.push_back({std::string(event.channel), event.id.number, last_ticket_});
@@ -148,8 +149,8 @@ void LogPages::begins(std::uint64_t known, std::uint64_t head, std::function<voi
 
 void LogPages::keepsAfter(std::uint64_t position, std::function<void(std::optional<bool> keeps)> done,
                           channel::Requester requester) {
-  auto report = [position, done = std::move(done)](const Page& page) {
-    done(page.failed ? std::nullopt : std::optional(page.lost <= position));
+  auto report = [this, position, done = std::move(done)](const Page& page) {
+    done(page.failed ? std::nullopt : std::optional(page.lost <= position && !find_hole_(position + 1)));
   };
   add({.wanted = {{kEmptyChannel}, position, position + 1, std::move(requester)},
        .done = {std::move(report)},
@@ -249,7 +250,10 @@ void LogPages::send(Request request) {
 void LogPages::onPage(const OlderEventsRead& message) {
   const auto sent = in_flight_.find(message.ticket);
   if (sent == in_flight_.end()) return;
-  if (hasDeletedEvents(message)) {
+  auto& until = sent->second.wanted.until;
+  const auto hole = !message.failed && sent->second.last == 0 ? find_hole_(until) : std::nullopt;
+  if (hole || hasDeletedEvents(message)) {
+    until = hole.value_or(until);
     sent->second.timer.cancel();
     return send(std::move(in_flight_.extract(sent).mapped()));
   }

@@ -58,6 +58,11 @@ class LogPages {
   /// `names` must outlive this object.
   LogPages(const channel::PositionNames& names, Bus& bus, Loop& control, Metrics& metrics);
 
+  using FindHole = std::function<std::optional<std::uint64_t>(std::uint64_t position)>;
+  /// Sets the function that returns the position of the hole that reports a position as lost. A read whose range ends
+  /// there is extended to that hole, because transports would report everything before it as evicted. [control]
+  void useHoles(FindHole find) { find_hole_ = std::move(find); }
+
   /// Reads one page of the channels and range in `wanted`. Calls `done` on the control thread, with a failed page if
   /// the read is dropped from the queue or the transport does not respond in time. [any]
   void read(Wanted wanted, std::function<void(Page)> done) {
@@ -148,6 +153,7 @@ class LogPages {
   Counter& pages_;
   Counter& failed_;
   Histogram& durations_;
+  FindHole find_hole_ = [](std::uint64_t) { return std::nullopt; };
   std::uint64_t last_ticket_ = 0;
   FairQueue queue_;
   std::map<std::uint64_t, Request> in_flight_;  ///< by ticket (a sequential request ID)

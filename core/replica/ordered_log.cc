@@ -27,6 +27,7 @@ OrderedLog::OrderedLog(Parts parts)
       run_evictions_(parts_.journal, pages_, parts_.bus, parts_.control, parts_.log, parts_.metrics),
       resumes_ahead_(parts_.journal, pages_, parts_.bus, parts_.control, parts_.metrics),
       on_changed_(parts_.bus.subscribe<LogChanged>([this](const LogChanged& message) { onLogChanged(message); })) {
+  pages_.useHoles([&runs = parts_.journal.runs()](std::uint64_t position) { return runs.holeCovering(position); });
   if (parts_.journal.values() == nullptr) return;
   values_ =
       std::make_unique<SavedValues>(SavedValues::Parts{parts_.journal, pages_, catch_ups_, parts_.bus, parts_.control,

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <variant>
 
+#include "base/clock.h"
 #include "channel/runs/mark.h"
+#include "sse/log_status.h"
 
 namespace sse::replica {
 namespace {
@@ -20,13 +22,20 @@ RunEvictionMonitor::RunEvictionMonitor(channel::Journal& journal, LogPages& page
       control_(control),
       log_(log),
       cut_runs_(metrics.counter("sse_log_runs_cut_total", "Open runs whose beginning the event log has evicted.")),
-      on_events_(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { onEvents(message); })) {}
+      on_events_(bus.subscribe<PeerEvents>([this](const PeerEvents& message) { onEvents(message); })) {
+  scheduleCheck();
+}
 
 void RunEvictionMonitor::onEvents(const PeerEvents& message) {
   for (const auto& event : message.batch.events) {
     const auto step = channel::stepOf(event.idempotency);
     if (step == channel::Step::End || event.kind == EventKind::DeleteChannel) {
       if (const auto run = beginnings_.find(event.channel); run != beginnings_.end()) beginnings_.erase(run);
+    } else if (const auto survivor = survivorOf(event)) {
+      const auto is_lost = [last = journal_.names().base() + *survivor](const auto& each) {
+        return each.second > last;
+      };
+      std::erase_if(beginnings_, is_lost);
     } else if (step == channel::Step::Begin) {
       // Ignore Durable Streams, which begin with an EditMark. It is normal for the log to evict their oldest events.
       const bool is_run = std::holds_alternative<channel::WriterMark>(channel::parseMark(event.idempotency));
@@ -34,21 +43,21 @@ void RunEvictionMonitor::onEvents(const PeerEvents& message) {
       if (is_run && position) beginnings_.insert_or_assign(std::string(event.channel), *position);
     }
   }
-  if (!is_checking_) scheduleCheck();
 }
 
 void RunEvictionMonitor::scheduleCheck() {
-  is_checking_ = !beginnings_.empty();
-  if (is_checking_) timer_ = control_.after(kEvictionCheckInterval, [this] { check(); });
+  timer_ = control_.after(kEvictionCheckInterval, [this] { check(); });
 }
 
-/// First checks only whether the oldest run's beginning was evicted, because the cost of a read can grow with its
+/// First checks only whether the oldest mark of interest was evicted, because the cost of a read can grow with its
 /// range.
 void RunEvictionMonitor::check() {
   const auto is_in_replaced_log = [base = journal_.names().base()](const auto& each) { return each.second <= base; };
   std::erase_if(beginnings_, is_in_replaced_log);
-  if (beginnings_.empty()) return scheduleCheck();
-  const auto oldest = std::ranges::min_element(beginnings_, {}, [](const auto& each) { return each.second; })->second;
+  journal_.runs().endVanished(base::microseconds(control_.now()));
+  auto oldest = journal_.runs().oldestIdleMark().value_or(UINT64_MAX);
+  for (const auto& [channel, beginning] : beginnings_) oldest = std::min(oldest, beginning);
+  if (oldest == UINT64_MAX) return scheduleCheck();
   pages_.begins(oldest - 1, oldest, [this, oldest](std::uint64_t evicted) {
     if (evicted < oldest) return scheduleCheck();
     pages_.begins(oldest - 1, journal_.head(), [this](std::uint64_t upto) { onEvicted(upto); });
@@ -56,6 +65,7 @@ void RunEvictionMonitor::check() {
 }
 
 void RunEvictionMonitor::onEvicted(std::uint64_t upto) {
+  journal_.runs().endEvicted(upto);
   std::string example;
   std::erase_if(beginnings_, [&](const auto& each) {
     const auto& [name, beginning] = each;

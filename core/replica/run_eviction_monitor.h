@@ -15,9 +15,12 @@
 
 namespace sse::replica {
 
-/// Warns when the event log evicts the beginning of a run that is still open, because a client that reloads then
-/// receives a gap. It remembers the open runs whose beginning this node has read, and polls the log while there are
-/// any. Owned by OrderedLog. [control]
+/// Watches for open runs that the event log no longer has, and polls the log while any run is open. Owned by
+/// OrderedLog. [control]
+///
+/// - If the log evicts the beginning of a run, it warns, because a client that reloads then receives a gap.
+/// - If the log has nothing left of a run, it has the run ended as `lost`. Otherwise a node that starts later would
+///   treat the writer's next request as a new, complete run.
 class RunEvictionMonitor {
  public:
   RunEvictionMonitor(channel::Journal& journal, LogPages& pages, Bus& bus, Loop& control, Logger& log,
@@ -37,7 +40,6 @@ class RunEvictionMonitor {
   Logger& log_;
   Counter& cut_runs_;
   std::map<std::string, std::uint64_t, std::less<>> beginnings_;  ///< the positions where open runs begin, by channel
-  bool is_checking_ = false;                                      ///< a check is scheduled or in flight
   Clock::time_point next_log_line_{};
   Registration timer_;
   const Registration on_events_;

@@ -14,18 +14,21 @@ constexpr Duration kRecoveryRetryDelay{1000};
 
 void RunRecovery::Recovery::add(const channel::EntryRef& entry) {
   auto& run_state = found.run_state;
-  after_loss = after_loss || entry->kind() == EventKind::Hole;
   // A hole without a position stands for events that only this node has missed, so it is not a loss in the log.
-  if (entry->kind() == EventKind::Hole && entry->position() != 0) found.log_loss = entry->identity().number;
-  if (entry->kind() == EventKind::Hole && entry->position() == 0) run_state.run.needs_gap = true;
+  if (entry->kind() == EventKind::Hole && entry->position() != 0) found.holes.add(entry->view());
+  if (entry->kind() == EventKind::Hole && entry->position() == 0) has_missed_events = run_state.run.needs_gap = true;
   if (entry->channel().empty()) return;
   if (entry->step() != channel::Step::None) {
     const channel::Stamped stamped{entry, entry->position(), entry->identity()};
-    run_state.addFromLog(channel::parseMark(entry->idempotency()), stamped, after_loss, max_rejected_ranges);
-    after_loss = after_loss && run_state.run.placed != entry->position();
+    const auto mark = channel::parseMark(entry->idempotency());
+    auto loss = found.holes.before(mark, stamped, run_state.run);
+    if (has_missed_events) loss.is_possible = loss.is_unbounded = true;
+    if (found.lost != 0) loss.unread_upto = found.lost - (stamped.position - stamped.id.number);
+    run_state.addFromLog(mark, stamped, loss, max_rejected_ranges);
+    has_missed_events = has_missed_events && run_state.run.placed != entry->position();
   } else if (entry->kind() == EventKind::DeleteChannel) {
     run_state.erase(entry->identity().number, entry->position());
-    after_loss = false;
+    has_missed_events = false;
     found.plain = false;
   } else if (entry->deliverable()) {
     run_state.noteOrdinary(entry->identity());
@@ -112,6 +115,11 @@ void RunRecovery::onEvents(const PeerEvents& message) {
     keep(events[i].channel, events[i]);
     forEachName(events[i].more_channels, [&](std::string_view channel) { keep(channel, events[i]); });
   }
+  if (std::ranges::find(events, EventKind::Hole, &EventView::kind) != events.end()) {
+    for (auto& [channel, recovery] : running_) recovery.is_outdated = true;
+    // A restore can roll back every run at once.
+    for (const auto& channel : journal_.runs().takeSkipped()) addInBackground(channel);
+  }
   if (std::ranges::none_of(events, &EventView::hasMark)) return;
   for (const auto& channel : journal_.runs().takeSkipped()) add(channel, nullptr);
 }
@@ -132,6 +140,7 @@ void RunRecovery::keep(std::string_view channel, const EventView& event) {
 
 void RunRecovery::readAfter(const std::string& channel, std::uint64_t after) {
   const auto read = [this, channel, after](const LogPages::Page& page) {
+    if (running_.at(channel).is_outdated) return startOver(channel);
     // If the log has evicted events that this recovery has not read yet, start again from an empty state. The state
     // built so far expects the evicted marks next, and would reject those that follow them.
     auto& run_state = running_.at(channel).found.run_state;
@@ -140,6 +149,16 @@ void RunRecovery::readAfter(const std::string& channel, std::uint64_t after) {
   };
   const Recovery& recovery = running_.at(channel);
   pages_.readForRecovery({{channel}, after, recovery.until, recovery.reader}, read);
+}
+
+void RunRecovery::startOver(const std::string& channel) {
+  Recovery& recovery = running_.at(channel);
+  recovery.found = {};
+  recovery.until = journal_.head();
+  recovery.is_outdated = false;
+  recovery.meanwhile.clear();
+  recovery.meanwhile_bytes = 0;
+  readAfter(channel, journal_.names().base());
 }
 
 void RunRecovery::onPage(const std::string& channel, const LogPages::Page& page) {
@@ -178,7 +197,7 @@ void RunRecovery::whenValidated(LogPages::Page page, std::function<void(LogPages
   const auto is_skipped = [this](const channel::EntryRef& entry) {
     return entry->step() != channel::Step::None && journal_.runs().isSkipped(entry->channel());
   };
-  const bool none_skipped = running_.empty() && failed_.empty();
+  const bool none_skipped = running_.empty() && failed_.empty() && background_.empty();
   const auto skipped = none_skipped ? page.entries.end() : std::ranges::find_if(page.entries, is_skipped);
   if (skipped == page.entries.end()) return done(std::move(page));
   const std::string channel((*skipped)->channel());

@@ -68,8 +68,9 @@ class RunRecovery {
   struct Recovery {
     channel::RecoveredState found;
     std::size_t max_rejected_ranges = 0;
-    std::uint64_t until = 0;  ///< pages are read up to this position
-    bool after_loss = false;  ///< the log has lost events since the last chunk
+    std::uint64_t until = 0;         ///< pages are read up to this position
+    bool has_missed_events = false;  ///< since the last chunk, the log has evicted events before this node read them
+    bool is_outdated = false;        ///< a hole has arrived since the recovery began, so it must start over
     std::vector<channel::EntryRef> meanwhile;
     std::size_t meanwhile_bytes = 0;
     std::vector<Done> waiting;
@@ -85,6 +86,7 @@ class RunRecovery {
   void onEvents(const PeerEvents& message);
   void keep(std::string_view channel, const EventView& event);
   void readAfter(const std::string& channel, std::uint64_t after);
+  void startOver(const std::string& channel);
   void onPage(const std::string& channel, const LogPages::Page& page);
   void finish(const std::string& channel, bool known);
   void startBackground();

@@ -50,7 +50,7 @@ void ValueLoader::begin() {
   }
   const auto before = std::exchange(intact_, state_.intact);
   if (before != Tag() && before != intact_ && !state_.isRewritten(groups_)) {
-    parts_.incomplete("the saved copy is missing, or another node has detected lost changes");
+    reportLoss("the saved copy is missing, or another node has detected lost changes");
   }
   values_.beginLoad(state_.epoch);
   floor_ = range->first;
@@ -65,7 +65,17 @@ void ValueLoader::reportSkippedHole() {
   const auto position = parts_.journal.names().base() + hole;
   if (hole == 0 || hole > floor_ || position <= reported_upto_) return;
   reported_upto_ = position;
-  parts_.incomplete(kLogLost);
+  reportHole();
+}
+
+void ValueLoader::reportHole() {
+  if (parts_.journal.runs().witnessedLogLoss() != 0) return reportLoss(kLogLost);
+  parts_.incomplete("the event log may have lost its newest events in a crash or failover");
+}
+
+void ValueLoader::reportLoss(const std::string& why) {
+  values_.noteLostChanges();
+  parts_.incomplete(why);
 }
 
 /// Returns `state_`, adjusted to the current event log and this node's groups. If the log was replaced or restored, the
@@ -101,7 +111,7 @@ void ValueLoader::write(CopyState state, const char* loss) {
       }
       if (loss == nullptr) return load();
       intact_ = state.intact;
-      parts_.incomplete(loss);
+      reportLoss(loss);
       return load();
     }
     if (outcome.error().code != Code::Conflict) return parts_.done(outcome.error());
@@ -119,7 +129,7 @@ void ValueLoader::replay(std::uint64_t after, std::uint64_t until) {
       // Readers that resume from before a hole may have values that the log has lost.
       if (entry->kind() != EventKind::Hole) continue;
       floor_ = entry->identity().number;
-      parts_.incomplete(kLogLost);
+      reportHole();
     }
     values_.load(page.entries);
     replay(page.upto, until);

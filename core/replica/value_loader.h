@@ -36,7 +36,7 @@ class ValueLoader {
     bool alone;  ///< no other node uses this event log
     std::function<std::uint64_t()> random;
     std::function<void(const Result<CopyState>&)> done;      ///< called once for each call to `load`
-    std::function<void(const std::string& why)> incomplete;  ///< called when changes are found to be lost
+    std::function<void(const std::string& why)> incomplete;  ///< called when changes may have been lost
   };
   explicit ValueLoader(Parts parts);
 
@@ -49,6 +49,8 @@ class ValueLoader {
   void catchUp(std::function<void()> next);
   void begin();
   void reportSkippedHole();
+  void reportHole();
+  void reportLoss(const std::string& why);
   [[nodiscard]] CopyState fitted();
   void write(CopyState state, const char* loss);
   void replay(std::uint64_t after, std::uint64_t until);

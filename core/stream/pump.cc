@@ -391,8 +391,9 @@ void Pump::addGapsForDiscontinuity(Session& session, const channel::Query& query
   extra.reported_discontinuity = entry.position();
   const auto& journal = owner_.journal_;
   const auto run = journal.runs().state(entry.channel()).run;
-  const bool starts_truncated_run = entry.position() == run.first_shown && run.dropped <= query.after &&
-                                    run.lacksBeginAfter(std::min(extra.first_cursor, query.after));
+  const bool only_lacks_begin = (entry.position() == run.first_shown && run.dropped <= query.after) ||
+                                (entry.position() == run.last && run.has_continuous_end);
+  const bool starts_truncated_run = only_lacks_begin && run.lacksBeginAfter(std::min(extra.first_cursor, query.after));
   const bool expects_evictions = extra.as_kept && entry.position() <= query.opened;
   const auto before = entry.position() - 1;
   for (const auto* log : query.logs) {
@@ -583,6 +584,7 @@ void Pump::addHole(Session& session, const channel::Entry& hole, std::uint64_t b
   const auto& history = owner_.journal_.history();
   std::vector<const channel::Log*> logs;
   for (const auto* log : session.logs()) {
+    if (owner_.journal_.runs().hidesHole(log, hole, before)) continue;
     if (hole.channel().empty() || history.has(log, hole.position())) logs.push_back(log);
   }
   for (const auto* log : logs) {

@@ -4,6 +4,7 @@
 
 #include "channel/frame.h"
 #include "channel/position.h"
+#include "sse/log_status.h"
 #include "sse/units.h"
 
 namespace sse::simulator {
@@ -39,7 +40,7 @@ std::string described(const channel::Entry& entry) {
 
 void Checker::fail(const std::string& what) {
   rng_.trace("FAULT: ", what);
-  if (fault_.empty()) fault_ = what;
+  if (fault_.empty() && !has_replaced_forgotten_run_) fault_ = what;
 }
 
 std::optional<std::size_t> Checker::bodyNamed(std::uint64_t name) const {
@@ -53,6 +54,13 @@ void Checker::noteMade(const channel::Entry& entry, const Identity& id) {
   if (entry.step() == Step::None || isPause(entry)) return;
   const auto mark = markIn(entry);
   if (mark.completesBody()) last_marks_.at(names_.at(mark.bodyName())).push_back(id);
+  const auto& open = run_state_.run;
+  if (mark.step == Step::Begin && open.growing() && mark.basis.read >= open.start &&
+      mark.basis.found != channel::Basis::Found::GrowingRun) {
+    const auto next = states_before_.upper_bound(mark.basis.read);
+    const auto last_read = next != states_before_.end() ? next->second.run.last : open.last;
+    has_replaced_forgotten_run_ = has_replaced_forgotten_run_ || last_read <= evicted_;
+  }
   if (mark.step != Step::Begin && mark.step != Step::Open) return;
   const auto index = parseNumber<std::size_t>(mark.about).value();
   names_[mark.bodyName()] = index;
@@ -67,20 +75,43 @@ void Checker::noteMade(const channel::Entry& entry, const Identity& id) {
 void Checker::noteStored(const channel::EntryRef& entry) {
   if (rng_.tracing()) rng_.trace("  stored ", entry->position(), " ", described(*entry));
   if (entry->channel() != kRun || isPause(*entry)) return;
+  states_before_[entry->position()] = run_state_;
+  const bool was_forgotten = has_lost_marks_ || has_split_verdicts_ || run_state_.run.touched_id.number <= evicted_;
   bool accepted = false;
   if (entry->step() == Step::None) {
     accepted = run_state_.noteOrdinary(entry->identity());
   } else {
     const auto mark = markIn(*entry);
     if (mark.step == Step::Begin) begun_at_.try_emplace(mark.run, entry->position());
-    accepted = run_state_.addFromLog(mark, {entry, entry->position(), entry->identity()}, false, SIZE_MAX);
+    const channel::Stamped stamped{entry, entry->position(), entry->identity()};
+    accepted = run_state_.addFromLog(mark, stamped, holes_.before(mark, stamped, run_state_.run), SIZE_MAX);
+    if (accepted && mark.completesBody()) completed_at_.at(names_.at(mark.bodyName())) = entry->position();
+    if (!accepted) rejected_.insert(entry->position());
   }
   if (!accepted) return;
-  if (run_state_.run.ending == Ending::Lost && std::max(longest_silence_, now_ - silent_since_) < kWriterTimeout) {
+  if (run_state_.run.ending == Ending::Lost && !was_forgotten &&
+      std::max(longest_silence_, now_ - silent_since_) < kWriterTimeout) {
     fail("`lost` ends a run that was not silent while the log was there");
   }
   silent_since_ = now_;
   longest_silence_ = {};
+}
+
+void Checker::noteFailover(const EventView& hole) {
+  const auto survivor = survivorOf(hole).value();
+  holes_.dropAfter(survivor);
+  holes_.add(hole);
+  const auto first_lost = states_before_.upper_bound(survivor);
+  if (first_lost == states_before_.end()) return;
+  has_lost_marks_ = true;
+  run_state_ = first_lost->second;
+  states_before_.erase(first_lost, states_before_.end());
+}
+
+void Checker::noteEvicted(std::uint64_t upto) { evicted_ = upto; }
+
+void Checker::noteAcceptedMark(std::uint64_t number) {
+  if (evicted_ != 0 && rejected_.contains(number)) has_split_verdicts_ = true;
 }
 
 void Checker::noteLogAway(bool away) {
@@ -119,6 +150,7 @@ void Checker::onGap(Reading& reading) {
 
 void Checker::onEvent(Reading& reading, const channel::Entry& entry, const Tag& process) {
   if (rng_.tracing()) rng_.trace("    ", channel::identityText(entry.identity()), " ", described(entry));
+  noteAcceptedMark(entry.identity().number);
   if (entry.step() == Step::End) return onEnd(reading, entry, process);
   const auto data = channel::dataOf(entry.body());
   if (entry.step() == Step::Piece) {
@@ -140,14 +172,20 @@ void Checker::onLetter(Reading& reading, char letter) {
       !has_log_ && last && bodies[*last].pauses && bodies[*last].renews && !bodies[*last].follows.empty();
   const bool begins = place == 0 && (follows || ((reading.between_runs || end_may_be_hidden) && body.begins));
   if (!reading.after_gap && !goes_on && !begins) {
-    if (last == index) return fail(place > reading.got[index] ? "a hole" : "an overlap");
-    return fail(place == 0 && body.begins ? "two runs are joined" : "bodies are joined that do not follow each other");
+    if (last == index) return onDamage(reading, place > reading.got[index] ? "a hole" : "an overlap");
+    return onDamage(
+        reading, place == 0 && body.begins ? "two runs are joined" : "bodies are joined that do not follow each other");
   }
   ++tally_.letters;
   reading.body = index;
   reading.got[index] = place + 1;
   reading.after_gap = false;
   reading.between_runs = false;
+}
+
+void Checker::onDamage(Reading& reading, const std::string& what) {
+  if (!has_split_verdicts_) fail(what);
+  reading.is_damaged = true;
 }
 
 void Checker::onEnd(Reading& reading, const channel::Entry& entry, const Tag& process) {
@@ -158,8 +196,10 @@ void Checker::onEnd(Reading& reading, const channel::Entry& entry, const Tag& pr
   tally_.whole += reading.told ? 0 : 1;
   const auto own = end.completesBody() ? bodyNamed(end.bodyName()) : std::nullopt;
   if (own && !reading.after_gap && (reading.body != own || reading.got[*own] != bodies[*own].length)) {
-    fail("`done` before the end of its body");
+    onDamage(reading, "`done` before the end of its body");
   }
+  if (reading.is_damaged && !reading.told) fail("`done` after damaged text, without any gap");
+  if (has_split_verdicts_) return;
   // A writer that crosses a partition can send its body into both a run and the run that has replaced it.
   const bool spans_runs = own && bodies[*own].pauses && bodies[*own].runs.size() > 1;
   for (std::size_t i = 0; i < bodies.size() && !reading.told; ++i) {
@@ -176,10 +216,27 @@ void Checker::onEnd(Reading& reading, const channel::Entry& entry, const Tag& pr
 }
 
 void Checker::checkHasBody(const Reading& reading, std::size_t body) {
+  // After a failover has lost the end of a body, the run is visibly unfinished until it is `done`.
+  const auto& run = run_state_.run;
+  const bool is_unfinished = run.begun() && run.ending != Ending::Done && !run.body.complete;
+  if (is_unfinished && holes_.covering(completed_at_.at(body))) return;
+  if (has_split_verdicts_ || isGoneBefore(reading, body)) return;
   const bool excused = reading.told || (reading.cut_short && !has_log_) || mayBeReplaced(body);
   if (bodies[body].accepted == 0 || reading.got[body] == bodies[body].length || excused) return;
   rng_.trace("a reader lacks body ", body);
   fail("a body that got 200 is dropped without a gap");
+}
+
+void Checker::checkNotForgotten(const channel::Run& run) {
+  const bool is_idle = run.growing() && run.state != channel::Run::Writer::Here;
+  if (is_idle && run.last_id.number <= evicted_) fail("a run stays open although the log has evicted all of it");
+}
+
+/// Returns true if the reader first connected after the body was written, and the log no longer has that body.
+bool Checker::isGoneBefore(const Reading& reading, std::size_t body) const {
+  const auto completed = completed_at_.at(body);
+  return has_log_ && reading.got[body] == 0 && completed <= reading.first_head &&
+         (completed <= evicted_ || holes_.covering(completed));
 }
 
 /// With a log, a request for another body was decided when its node knew the run. With the relay it has a later run.

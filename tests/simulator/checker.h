@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "channel/log_holes.h"
 #include "channel/runs/run_state.h"
 #include "simulator/rng.h"
 #include "sse/loop.h"
@@ -45,10 +46,12 @@ struct Reading {
   std::optional<std::size_t> body;            ///< of its last letter
   std::array<std::size_t, kMaxBodies> got{};  ///< of each body, the place behind its last letter
   std::set<std::string> news;
-  bool after_gap = false;  ///< anything may come next
+  std::uint64_t first_head = 0;  ///< with a log: the newest event number on the node where it first connected
+  bool after_gap = false;        ///< anything may come next
   bool between_runs = true;
-  bool told = false;       ///< a gap, ever
-  bool cut_short = false;  ///< it has had an end other than `done`
+  bool is_damaged = false;  ///< after split verdicts: it has received text that does not continue
+  bool told = false;        ///< a gap, ever
+  bool cut_short = false;   ///< it has had an end other than `done`
 };
 
 /// Checks the guarantees of runs during a simulation. Between two gaps a reader gets one run's bytes in order, without
@@ -73,6 +76,10 @@ class Checker {
   void noteMade(const channel::Entry& entry, const Identity& id);
   /// The log has stored an event.
   void noteStored(const channel::EntryRef& entry);
+  void noteFailover(const EventView& hole);
+  void noteEvicted(std::uint64_t upto);
+  /// A node has accepted the mark with this number.
+  void noteAcceptedMark(std::uint64_t number);
   void noteLogAway(bool away);
   void noteAccepted(std::size_t body, std::set<Tag> witnesses);
   /// With the relay: what a node makes of the channel now.
@@ -83,6 +90,9 @@ class Checker {
   void onEvent(Reading& reading, const channel::Entry& entry, const Tag& process);
   /// At the end, for a stream that is still open.
   void checkHasBody(const Reading& reading, std::size_t body);
+
+  /// At the end, after the nodes have had time to notice evictions.
+  void checkNotForgotten(const channel::Run& run);
 
   void fail(const std::string& what);
   /// The first one; empty: none.
@@ -110,7 +120,9 @@ class Checker {
   };
 
   void onLetter(Reading& reading, char letter);
+  void onDamage(Reading& reading, const std::string& what);
   void onEnd(Reading& reading, const channel::Entry& entry, const Tag& process);
+  [[nodiscard]] bool isGoneBefore(const Reading& reading, std::size_t body) const;
   [[nodiscard]] bool mayBeReplaced(std::size_t body) const;
   [[nodiscard]] std::uint64_t lowestRunOf(std::size_t body, std::set<std::size_t>& seen) const;
 
@@ -128,6 +140,18 @@ class Checker {
 
   // With a log.
   channel::RunState run_state_;
+  std::map<std::uint64_t, channel::RunState> states_before_;  ///< `run_state_` before each event, by its number
+  std::array<std::uint64_t, kMaxBodies> completed_at_{};      ///< the newest event that completed each body
+  channel::LogHoles holes_;
+  std::uint64_t evicted_ = 0;
+  std::set<std::uint64_t> rejected_;  ///< the marks that a node rejects if it has read every event
+  /// A node that lacks evicted events has accepted such a mark. Nodes can then disagree about the run, and the only
+  /// guarantee is that a reader of damaged text receives a gap at some point before `done`.
+  bool has_split_verdicts_ = false;
+  bool has_lost_marks_ = false;
+  /// A node has started a run after the log had evicted all of the open one, and before another node could end that.
+  /// Nothing can show this node that there was a run, so the rest of the simulation is not checked.
+  bool has_replaced_forgotten_run_ = false;
   std::map<std::uint64_t, std::uint64_t> begun_at_;  ///< by run
   Duration silent_since_{};
   Duration longest_silence_{};  ///< since the last sign of life, while the log was there

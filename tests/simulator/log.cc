@@ -1,38 +1,20 @@
 // A log for all nodes. Appends are late, out of turn, stored twice or never; the log is away; nodes begin to read
-// anywhere. A full log also evicts its oldest events.
-//
-// A log that evicts never contains two kinds of marks, because a node that lacks the evicted events can reach a
-// different verdict on them (see docs/failures.md): a Begin whose node had not read the log's oldest event, and a chunk
-// that is stored without the chunk before it.
+// anywhere. A full log also evicts its oldest events. A failover stores a bounded hole, and may lose the newest events.
 #include <algorithm>
 #include <deque>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "simulator/transport.h"
 #include "sse/channel_pattern.h"
+#include "sse/log_status.h"
 
 namespace sse::simulator {
 namespace {
 
 const Tag kLogTag{'l', 'o', 'g', '0', '0', '0', '0', '0'};
 
-channel::WriterMark writerMarkOf(const channel::Entry& entry) {
-  return std::get<channel::WriterMark>(channel::parseMark(entry.idempotency()));
-}
-
-/// Returns true if `entry` is a Begin whose node had not read event `number`.
-bool isBeginDecidedBefore(const channel::Entry& entry, std::uint64_t number) {
-  return entry.step() == channel::Step::Begin && writerMarkOf(entry).basis.read < number;
-}
-
-using WriterOffset = std::pair<std::uint64_t, std::uint64_t>;
-
-WriterOffset endOfChunk(const channel::Entry& chunk) {
-  const auto mark = writerMarkOf(chunk);
-  return {mark.writer, mark.to};
-}
+constexpr std::uint64_t kSkippedByHole = 10;
 
 class Log final : public Transport {
  public:
@@ -43,13 +25,13 @@ class Log final : public Transport {
     node.followLog();
     if (parts_.evicts) evict();
     Follower& follower = followers_[index] = {.cursor = evicted_ + parts_.rng.below(events_.size() - evicted_ + 1)};
+    while (follower.cursor > evicted_ && !has(follower.cursor)) --follower.cursor;
     parts_.rng.trace("  node ", index, " reads the log behind ", follower.cursor);
     node.registrations.push_back(node.bus.subscribe<EventsOffered>([this, index](const EventsOffered& message) {
       auto ticket = message.first;
       for (const auto& event : message.batch.events) {
         offers_.push_back({index, parts_.nodes[index]->journal.tag(), ticket++, channel::Entry::make(event)});
         parts_.checker.noteMade(*offers_.back().entry, {});
-        if (event.isPiece()) unstored_chunks_.insert(endOfChunk(*offers_.back().entry));
       }
     }));
     node.registrations.push_back(node.bus.subscribe<OlderEventsWanted>(
@@ -70,6 +52,23 @@ class Log final : public Transport {
     away_ = !away_ && parts_.rng.chance(50);
     parts_.rng.trace("the log is ", away_ ? "away" : "there");
     parts_.checker.noteLogAway(away_);
+  }
+
+  void failOver(bool loses_events) override {
+    auto survivor = events_.size();
+    for (auto count = loses_events ? parts_.rng.below(8) : 0; count > 0 && survivor > evicted_; --count) {
+      events_[--survivor].reset();
+      while (survivor > 0 && !has(survivor)) --survivor;
+    }
+    parts_.rng.trace("the log fails over, and keeps ", survivor, " of ", events_.size());
+    std::erase_if(keys_, [survivor](const auto& key) { return key.second > survivor; });
+    events_.resize(events_.size() + kSkippedByHole);
+    const auto body = std::string(kSurvivorPrefix) + std::to_string(survivor);
+    EventView hole;
+    hole.kind = EventKind::Hole;
+    hole.body = body;
+    events_.push_back(channel::Entry::make(hole));
+    parts_.checker.noteFailover(eventAt(events_.size()));
   }
 
   void heal() override {
@@ -97,30 +96,23 @@ class Log final : public Transport {
   };
 
   [[nodiscard]] bool reaches(std::size_t index) const { return !away_ && !parts_.nodes[index]->cut; }
+  [[nodiscard]] bool has(std::uint64_t number) const { return static_cast<bool>(events_[number - 1]); }
   [[nodiscard]] EventView eventAt(std::uint64_t number) const {
     auto event = events_[number - 1]->view();
     event.id = {kLogTag, number};
     return event;
   }
 
-  /// Evicts the events before an accepted mark, even if nodes lag or appends are in flight. The newest accepted mark
-  /// always remains, and stands for the writer's keep-alive.
+  /// Evicts events, even if nodes lag or appends are in flight. Usually an accepted mark remains, which stands for the
+  /// writer's keep-alive.
   void evict() {
     if (accepted_marks_.empty()) return;
     Rng& rng = parts_.rng;
     const auto oldest = rng.chance(70) ? accepted_marks_.back() : accepted_marks_[rng.below(accepted_marks_.size())];
-    for (auto number = oldest + 1; number <= events_.size(); ++number) {
-      if (isBeginDecidedBefore(*events_[number - 1], oldest)) return;
-    }
-    evicted_ = std::max(evicted_, oldest - 1);
+    evicted_ = std::max(evicted_, rng.chance(80) ? oldest - 1 : oldest + rng.below(events_.size() - oldest + 1));
     rng.trace("the log has evicted events up to ", evicted_);
-  }
-
-  /// Returns true for the marks that the comment at the top of this file excludes.
-  [[nodiscard]] bool canSplitVerdicts(const channel::Entry& entry) const {
-    if (entry.step() != channel::Step::Piece) return evicted_ > 0 && isBeginDecidedBefore(entry, evicted_ + 1);
-    const auto chunk = writerMarkOf(entry);
-    return unstored_chunks_.contains({chunk.writer, chunk.from});
+    std::erase_if(keys_, [this](const auto& key) { return key.second <= evicted_; });
+    parts_.checker.noteEvicted(evicted_);
   }
 
   bool store() {
@@ -152,13 +144,17 @@ class Log final : public Transport {
       if (!added && (parts_.fault_free || parts_.rng.chance(80)))
         return {.id = {kLogTag, known->second}, .repeated = true};
     }
-    if (parts_.evicts && canSplitVerdicts(*entry)) return {.problem = {Code::Unavailable, "refused"}};
-    if (event.isPiece()) unstored_chunks_.erase(endOfChunk(*entry));
     events_.push_back(entry);
     const auto stored = eventAt(events_.size());
     parts_.checker.noteStored(channel::Entry::make(stored, stored.id.number));
     if (parts_.checker.storedRun().last == stored.id.number) accepted_marks_.push_back(stored.id.number);
     return {.id = stored.id};
+  }
+
+  void compareVerdicts(const Node& node) {
+    if (evicted_ == 0) return;
+    const auto run = node.journal.runs().state(kRun).run;
+    for (const auto& id : {run.start_id, run.body.last_id, run.last_id}) parts_.checker.noteAcceptedMark(id.number);
   }
 
   bool follow(std::size_t index) {
@@ -172,48 +168,57 @@ class Log final : public Transport {
       message.hole = Identity{kLogTag, evicted_};
     }
     for (auto count = 1 + parts_.rng.below(3); count > 0 && follower.cursor < events_.size(); --count) {
-      message.batch.events.push_back(eventAt(++follower.cursor));
+      while (!has(++follower.cursor)) continue;
+      message.batch.events.push_back(eventAt(follower.cursor));
     }
     EventsTaken taken;
     for (auto& due = follower.outcomes; !due.empty() && due.front().id.number <= follower.cursor; due.pop_front()) {
       taken.outcomes.push_back(due.front());
     }
-    const bool moved = !message.batch.events.empty() || !taken.outcomes.empty();
-    if (!message.batch.events.empty()) node.receive(std::move(message));
+    const bool has_news = message.hole || !message.batch.events.empty();
+    const bool moved = has_news || !taken.outcomes.empty();
+    if (has_news) node.receive(std::move(message));
+    compareVerdicts(node);
     if (!taken.outcomes.empty()) node.receive(std::move(taken));
     return moved;
   }
 
   bool answer(std::size_t index) {
     auto& questions = followers_[index].questions;
-    if (questions.empty()) return false;
+    const auto cursor = followers_[index].cursor;
+    const bool awaits_hole = cursor > evicted_ && !has(cursor);
+    if (questions.empty() || awaits_hole) return false;
     const auto question = questions.front();
     questions.pop_front();
     OlderEventsRead page{.ticket = question.ticket, .failed = !reaches(index)};
     const auto until = std::min<std::uint64_t>(question.until, events_.size());
     if (question.last > 0) page.upto = events_.empty() ? 0 : events_.size() - 1;
-    if (question.last == 0 && !page.failed) {
+    if (question.last == 0 && until > 0 && !has(until)) {
+      page.lost = page.upto = until;  // as PostgreSQL and Redis report a range that ends among lost events
+    } else if (question.last == 0 && !page.failed) {
       const auto after = std::max(question.after, evicted_);
-      const auto last = std::min(until, after + 1 + parts_.rng.below(40));
+      auto last = std::min(until, after + 1 + parts_.rng.below(40));
+      while (last < until && !has(last)) ++last;
       page.lost = evicted_ > question.after ? evicted_ : 0;
       page.upto = last == until ? question.until : last;
       for (auto number = after + 1; number <= last; ++number) {
-        const auto is_wanted = [&](const auto& name) {
-          return name == kEveryChannel || name == eventAt(number).channel;
+        if (!has(number)) continue;
+        const auto is_wanted = [event = eventAt(number)](const auto& name) {
+          return name == kEveryChannel || name == event.channel || event.kind == EventKind::Hole;
         };
         if (std::ranges::any_of(question.channels, is_wanted)) page.batch.events.push_back(eventAt(number));
       }
     }
     parts_.nodes[index]->receive(std::move(page));
+    compareVerdicts(*parts_.nodes[index]);
     return true;
   }
 
   const Parts parts_;
-  std::vector<channel::EntryRef> events_;
+  std::vector<channel::EntryRef> events_;      ///< by number, from 1; null if it was lost or skipped
   std::vector<std::uint64_t> accepted_marks_;  ///< their event numbers
   std::map<std::string, std::uint64_t> keys_;
   std::deque<Offer> offers_;
-  std::set<WriterOffset> unstored_chunks_;  ///< the ends of the chunks that were offered but not stored
   std::array<Follower, std::tuple_size_v<Nodes>> followers_;
   std::uint64_t evicted_ = 0;  ///< number of the newest event that can no longer be read
   bool away_ = false;

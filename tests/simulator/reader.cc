@@ -54,7 +54,10 @@ void Reader::plan() {
   stream.opened = head;
   stream.cursor = start->after.value_or(head);
   rng_.trace("reader ", name_, " starts behind ", stream.cursor, ", placed at ", start->placedUntil());
-  if (last_id_.empty()) tellPosition();
+  if (last_id_.empty()) {
+    reading_.first_head = node.journal.names().nameOf(head).number;
+    tellPosition();
+  }
   const auto of_run = [](const resume::Gap& gap) { return gap.channel == 0; };
   if (std::ranges::any_of(start->gaps, of_run)) checker_.onGap(reading_);
   const auto before = last_id_;
@@ -149,11 +152,13 @@ void Reader::deliver(const channel::Entry& entry) {
   const auto& journal = stream_->node->journal;
   passed_over_ = stream_->start->has(entry, true, journal.tag());
   if (passed_over_) return;
+  const auto before = std::exchange(stream_->cursor, entry.position());
+  const bool is_hidden = journal.runs().hidesHole(stream_->logs.front(), entry, before);
   rng_.trace("reader ", name_, " at ", entry.position(), ":");
   const auto place = journal.names().nameOf(entry.position());
   last_id_ = channel::identityText(place);
   if (entry.kind() == EventKind::Hole) {
-    if (entry.channel() != kNews) checker_.onGap(reading_);
+    if (entry.channel() != kNews && !is_hidden) checker_.onGap(reading_);
     return;
   }
   if (entry.identity() != place) last_id_ = channel::identityText(entry.identity()) + "~" + last_id_;

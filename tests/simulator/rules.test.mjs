@@ -14,6 +14,7 @@ const build = join(import.meta.dirname, '../../build/test');
 const kinds = {
   log: { program: 'test_runs_simulator', cases: '* log *', round: 1000 },
   eviction: { program: 'test_runs_simulator', cases: '* evicts', round: 20_000 },
+  failover: { program: 'test_runs_simulator', cases: '* fails over', round: 10_000 },
   relay: { program: 'test_runs_simulator', cases: '* relay *', round: 1000 },
   values: { program: 'test_values_simulator', cases: '*', round: 200 },
 };
@@ -48,6 +49,14 @@ const rules = {
     'return mark.step < Step::Begin &&',
     'return false &&',
   ],
+  'a run that the log has evicted ends': [
+    'eviction', 'replica/run_eviction_monitor.cc', 'journal_.runs().endEvicted(upto);', ''],
+  'a node forgets the marks that the log has lost': [
+    'failover', 'channel/intake.cc', 'marks.rollBack(names_.base() + *survivor, now_us);', ''],
+  'a reader of lost chunks receives a gap': [
+    'failover', 'channel/runs/runs.cc', ' || before > parts_.names.base() + *survivor', ''],
+  'a body that is abandoned after a hole causes a gap': [
+    'failover', 'channel/runs/log_rules.cc', 'if (leaves_hole_unverified)', 'if (false)'],
   'a body goes on by its bytes': ['relay', 'channel/runs/mark_intake.cc', 'if (rest) entry = rest;', ''],
   'another body has to fit': ['relay', 'channel/runs/relay_rules.cc', '.gap = !fits}', '.gap = false}'],
   'a body that loses becomes a gap': [

@@ -56,6 +56,15 @@ TEST_CASE("paused runs lose nothing silently with a log that evicts") {
   simulate({.has_log = true, .pauses = true, .evicts = true}, 2);
 }
 
+TEST_CASE("runs lose nothing silently with a log that fails over") {
+  for (const bool pauses : {false, true}) simulate({.has_log = true, .pauses = pauses, .fails_over = true}, 5);
+}
+TEST_CASE("runs have no gap if a log loses nothing when it fails over") {
+  for (const bool pauses : {false, true}) {
+    simulate({.has_log = true, .fault_free = true, .pauses = pauses, .fails_over = true}, 3);
+  }
+}
+
 // Each is one in some hundred thousand. A change to how simulations are made gives these seeds other simulations.
 TEST_CASE("seeds that found rare faults pass") {
   simulator::Checker::Tally tally;

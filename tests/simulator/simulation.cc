@@ -67,6 +67,7 @@ std::string Simulation::run() {
   for (int i = 0; i < 3; ++i) readers_.emplace_back(i, rng_.chance(50), checker_, rng_);
   for (auto steps = 100 + rng_.below(500); steps > 0 && checker_.fault().empty(); --steps) step();
   if (checker_.fault().empty()) settle();
+  if (checker_.fault().empty() && kind_.evicts) awaitEvictionChecks();
   return checker_.fault();
 }
 
@@ -91,6 +92,8 @@ void Simulation::step() {
     readers_[index].disconnect();
   } else if (what < 93) {
     post(index);
+  } else if (what == 99 && kind_.fails_over && rng_.chance(50)) {
+    failOver();
   } else if (what - 93 < taste_.faults) {
     trouble(index);
   }
@@ -150,6 +153,12 @@ void Simulation::trouble(std::size_t index) {
   }
 }
 
+/// A fault-free simulation fails over only where readers must not notice it: within a body that they are reading.
+void Simulation::failOver() {
+  const auto& run = checker_.storedRun();
+  if (!kind_.fault_free || (run.growing() && !run.body.complete)) transport_->failOver(!kind_.fault_free);
+}
+
 void Simulation::restart(std::size_t index) {
   if (processes_ == kMostProcesses || !transport_->mayStart(index)) return;
   for (auto& request : requests_) {
@@ -168,7 +177,9 @@ void Simulation::restart(std::size_t index) {
 void Simulation::post(std::size_t index) {
   Node& node = *nodes_[index];
   channel::Draft draft;
-  draft.channel = rng_.chance(50) && runAt(node).growing() ? kRun : kNews;
+  // A run with posted events cannot verify a hole, so such runs must not be the majority.
+  const std::size_t into_run = !kind_.fails_over ? 50 : kind_.fault_free ? 0 : 5;
+  draft.channel = rng_.chance(into_run) && runAt(node).growing() ? kRun : kNews;
   const auto data = std::to_string(++posts_);
   draft.data = data;
   node.appender.append({{channel::Entry::make(draft)}}, publish::Source::Post,
@@ -274,7 +285,7 @@ void Simulation::begin(Request& request) {
                                 .renews = request.renews,
                                 .at_body_end = request.pauses ? Pause : completion,
                                 .timeout_ms = timeout,
-                                .ttl_ms = 2 * timeout,
+                                .ttl_ms = (kind_.evicts ? 100 : 2) * timeout,
                                 .about = std::to_string(request.client)};
   request.writer = std::make_shared<publish::Writer>(nodes_[request.node]->appender, std::move(terms),
                                                      std::make_unique<Connection>(*this, request));
@@ -361,6 +372,15 @@ void Simulation::settle() {
       if (kind_.has_log || (isKeptAnywhere(body) && !grows && !left)) checker_.checkHasBody(reader.reading(), body);
     }
   }
+}
+
+void Simulation::awaitEvictionChecks() {
+  constexpr Duration kSeveralChecks{8000};
+  for (Duration waited{}; waited < kSeveralChecks; waited += kTick) {
+    pass(kTick);
+    transport_->heal();
+  }
+  for (const auto& node : nodes_) checker_.checkNotForgotten(runAt(*node));
 }
 
 /// With the relay, what only a process had that is gone, is gone.

@@ -25,6 +25,7 @@ class Simulation {
     bool fault_free = false;  ///< messages are only late, and bodies follow each other
     bool pauses = false;      ///< most clients send their body in parts with `?end=pause`
     bool evicts = false;      ///< the event log is full, and evicts its oldest events
+    bool fails_over = false;  ///< the event log stores holes, and loses events unless the simulation is fault-free
   };
   Simulation(Kind kind, std::uint64_t seed, bool tracing, Checker::Tally& tally);
 
@@ -72,6 +73,7 @@ class Simulation {
   void pass(Duration time);
   void startNode(std::size_t index);
   void trouble(std::size_t index);
+  void failOver();
   void restart(std::size_t index);
   void post(std::size_t index);
   void addClient();
@@ -84,6 +86,7 @@ class Simulation {
   void onOffset(const Request& request, const publish::Writer::Reply& reply);
   void actAsReader(Reader& reader);
   void settle();
+  void awaitEvictionChecks();
   [[nodiscard]] std::size_t bytesPerLetter() const { return taste_.text ? 1 : 2; }
   [[nodiscard]] bool lacksNewestWriter(std::size_t index) const;
   [[nodiscard]] bool isKeptAnywhere(std::size_t body) const;

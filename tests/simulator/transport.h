@@ -34,6 +34,8 @@ class Transport {
   virtual void onAppended(std::size_t /*index*/) {}
   /// A fault that only this kind has, or its end.
   virtual void trouble() {}
+  /// An event log changes its server.
+  virtual void failOver(bool /*loses_events*/) {}
   /// Ends these faults, and delivers all that is on its way.
   virtual void heal() = 0;
   /// Whether a node can start now.

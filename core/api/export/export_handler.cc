@@ -79,6 +79,7 @@ void ExportHandler::respond(const Request& request, const Result<Scans::Page>& p
   if (page->status.durable_streams > 0) headers.push_back({"Export-Durable-Streams", streams});
   if (page->status.evicted_percent) headers.push_back({"Export-Evicted", evicted});
   if (page->values_incomplete) headers.push_back({"Export-Values-Incomplete", "true"});
+  if (page->values_uncertain) headers.push_back({"Export-Values-Uncertain", "true"});
   request.connection.respond(200, "application/x-ndjson", page->text, headers);
 }
 

@@ -88,6 +88,7 @@ Result<void> ExportScan::writeLogPage(const LogPage& page, std::string& out) {
     } else if (entry->position() > page.lost && runs_->accepts(entry)) {
       if (runs_->needsGapBefore(*entry))
         writeEntry(*channel::Entry::make(Loss{std::string(entry->channel()), {}}), out);
+      if (runs_->endsVerifiedRun(*entry)) out += archive::lineOf(archive::Record::verification(entry->channel()));
       writeEntry(*entry, out);
     }
   }

@@ -6,7 +6,7 @@ namespace sse::api {
 
 bool RunFilter::accepts(const channel::EntryRef& entry) {
   if (entry->kind() == EventKind::Hole) {
-    last_loss_ = entry->position();
+    holes_.add(entry->view());
   } else if (entry->kind() == EventKind::DeleteChannel) {
     auto& deleted = channels_[std::string(entry->channel())];
     deleted.state.erase(entry->identity().number, entry->position());
@@ -26,13 +26,19 @@ bool RunFilter::acceptsMark(const channel::EntryRef& entry) {
   const auto& run = known.state.run;
   // The deletion has erased the run's earlier marks, so RunState would mistake a late chunk for a new run.
   if (run.deleted && entry->step() != channel::Step::Begin) return false;
-  const bool after_loss = last_loss_ > run.placed;
-  if (!known.state.addFromLog(mark, {entry, entry->position(), entry->identity()}, after_loss, 1)) return false;
+  const channel::Stamped stamped{entry, entry->position(), entry->identity()};
+  if (!known.state.addFromLog(mark, stamped, holes_.before(mark, stamped, run), 1)) return false;
   // A run that only lacks its beginning is recognizable as incomplete without a gap.
-  const bool has_earlier_text = run.first_shown != entry->position() || run.dropped != 0;
-  if (has_earlier_text && known.state.discontinuities.contains(entry->position())) discontinuity_ = entry->position();
+  const bool only_lacks_begin =
+      !run.whole && (run.has_continuous_end || (run.first_shown == entry->position() && run.dropped == 0));
+  if (!only_lacks_begin && known.state.discontinuities.contains(entry->position())) discontinuity_ = entry->position();
   known.closed_at = 0;
-  if (run.ended()) close(*entry, known);
+  if (!run.ended()) return true;
+  const bool has_only_bounded_holes =
+      holes_.newest() > run.start_id.number && holes_.newestUnbounded() < run.start_id.number;
+  // A run that could verify a hole directly after its Begin can verify all later ones.
+  if (has_only_bounded_holes && run.whole && run.verifiesHoleAt(run.start)) verified_end_ = entry->position();
+  close(*entry, known);
   return true;
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "channel/entry.h"
+#include "channel/log_holes.h"
 #include "channel/runs/run_state.h"
 #include "channel/runs/runs.h"
 
@@ -33,6 +34,8 @@ class RunFilter {
   /// Returns true if text is missing between the channel's earlier entries and `entry`, which `accepts` has just
   /// passed.
   [[nodiscard]] bool needsGapBefore(const channel::Entry& entry) const { return entry.position() == discontinuity_; }
+  /// Returns true if `entry`, which `accepts` has just passed, ends a run that spans holes and has verified them all.
+  [[nodiscard]] bool endsVerifiedRun(const channel::Entry& entry) const { return entry.position() == verified_end_; }
 
  private:
   struct Channel {
@@ -47,8 +50,9 @@ class RunFilter {
   const channel::Runs& runs_;
   std::map<std::string, Channel, std::less<>> channels_;
   std::deque<std::pair<std::string, std::uint64_t>> closed_;  ///< channel name and `closed_at`, oldest first
-  std::uint64_t last_loss_ = 0;                               ///< position of the newest lost range
-  std::uint64_t discontinuity_ = 0;                           ///< position of the newest entry that needs a gap
+  channel::LogHoles holes_;
+  std::uint64_t verified_end_ = 0;   ///< position of the newest entry for which `endsVerifiedRun` is true
+  std::uint64_t discontinuity_ = 0;  ///< position of the newest entry that needs a gap
 };
 
 }  // namespace sse::api

@@ -24,7 +24,8 @@ Scans::Scans(Parts parts)
                                  "exports and searches for channels rejected because too many were in progress")) {
   on_sync_ = parts_.bus.subscribe<SyncChanged>([this](const SyncChanged& sync) { is_syncing_ = sync.running; });
   on_warning_ = parts_.bus.subscribe<Warned>([this](const Warned& warning) {
-    if (warning.id == "values-incomplete" || warning.id == "values-differ") values_incomplete_ = true;
+    if (warning.id == "values-differ") values_differ_ = true;
+    if (warning.id == "values-incomplete") has_warned_of_values_ = true;
   });
 }
 
@@ -132,8 +133,10 @@ void Scans::respond(std::uint64_t id, const Result<void>& outcome) {
     return done(outcome.error());
   }
   const auto status = session.scan->status();
-  Page page{std::exchange(session.text, {}), status.finished ? "" : cursorOf(id, ++session.pages), status,
-            values_incomplete_};
+  const auto* values = parts_.node.journal->values();
+  const bool lacks_values = values_differ_ || (values != nullptr && values->hasLostChanges());
+  Page page{std::exchange(session.text, {}), status.finished ? "" : cursorOf(id, ++session.pages), status, lacks_values,
+            has_warned_of_values_ && !lacks_values};
   if (status.finished) discard(id);
   done(std::move(page));
 }

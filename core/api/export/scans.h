@@ -50,7 +50,8 @@ class Scans {
     std::string text;
     std::string cursor;  ///< cursor for the next page; empty if this is the last page
     Scan::Status status;
-    bool values_incomplete = false;  ///< this node has warned that its current values may be stale or missing
+    bool values_incomplete = false;  ///< this node has evidence that current values are stale or missing
+    bool values_uncertain = false;   ///< they may be, because the storage has crashed or failed over
   };
   using Done = std::function<void(Result<Page>)>;
 
@@ -88,7 +89,8 @@ class Scans {
   Counter& rejected_;
   std::map<std::uint64_t, Session> sessions_;
   bool is_syncing_ = false;
-  bool values_incomplete_ = false;
+  bool values_differ_ = false;
+  bool has_warned_of_values_ = false;
   Registration on_sync_;
   Registration on_warning_;
 };

@@ -219,7 +219,8 @@ ChangeHandler::Step ChangeHandler::decide(const Request& request, const Shared& 
   task->inspected = true;
   task->seen = node.journal->names().positionOf(state.head).value_or(0);
   const auto is_skipped = [&](std::uint64_t number) {
-    return node.journal->history().isSkipped({state.head.origin, number});
+    return node.journal->history().isSkipped({state.head.origin, number}) ||
+           runs.holeCovering(node.journal->names().base() + number);
   };
   bool is_outdated = false;
   const auto value_of = [&](std::string_view key) {

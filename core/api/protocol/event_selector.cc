@@ -24,6 +24,12 @@ void EventSelector::take(std::span<const channel::EntryRef> entries, bool curren
   found.current = (current || found.ended) && !found.lost && !found.gone;
 }
 
+std::uint64_t EventSelector::highestKnown() const {
+  std::uint64_t highest = 0;
+  for (const auto& stretch : stretches_) highest = std::max({highest, stretch.after, stretch.last});
+  return highest;
+}
+
 bool EventSelector::lacks(std::size_t count) const {
   return std::ranges::any_of(std::span(stretches_).first(count),
                              [](const auto& each) { return each.after < each.last; });

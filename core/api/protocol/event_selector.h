@@ -24,6 +24,8 @@ class EventSelector {
   /// number at which the event log last reported a possible loss, or 0.
   void take(std::span<const channel::EntryRef> entries, bool current, std::uint64_t log_loss);
 
+  /// Returns the highest event number that has been selected or that the Reading expects.
+  [[nodiscard]] std::uint64_t highestKnown() const;
   /// Returns true if no more events will be selected.
   [[nodiscard]] bool isOver() const { return found.ended || found.lost || found.gone; }
 

@@ -13,7 +13,11 @@ void find(EventSelector& selector, const Snapshot& snapshot, std::span<const cha
   const auto& journal = snapshot.journal;
   const bool has_new_epoch = journal.names().base() != snapshot.base;
   const auto log_loss = journal.runs().logLoss();
-  selector.found.lost = selector.found.lost || has_new_epoch || log_loss > snapshot.number;
+  // A bounded hole matters only if it has taken an event of this Reading.
+  const bool is_affected =
+      log_loss > snapshot.number && (journal.runs().unboundedLogLoss() > snapshot.number ||
+                                     journal.runs().holeCovering(snapshot.base + selector.highestKnown()));
+  selector.found.lost = selector.found.lost || has_new_epoch || is_affected;
   selector.take(entries, current, log_loss);
 }
 

@@ -28,38 +28,56 @@ bool continuesBody(const Run& run, const WriterMark& mark) {
   return mark.to != run.body.bytes || mark.digest == run.body.digest;
 }
 
+/// Returns true if `mark` ends or replaces the open body without stating its length. Nothing can then show whether a
+/// hole has taken the body's last chunks. Basis::bytes cannot either, because it only repeats what the log has.
+bool abandonsBody(const Run& run, const WriterMark& mark) {
+  if (!run.growing() || run.body.complete) return false;
+  return mark.run != run.id || mark.endsFromOutside() || mark.bodyName() != run.body.name;
+}
+
 }  // namespace
 
-bool isAcceptedInLog(const Run& run, const WriterMark& mark, bool after_loss) {
+bool isAcceptedInLog(const Run& run, const WriterMark& mark, const PriorLoss& loss) {
   if (run.edited) return false;
-  if (mark.step == Step::Begin) return acceptsBegin(run, mark, after_loss);
+  if (mark.step == Step::Begin) return acceptsBegin(run, mark, loss.is_unbounded);
   // The channel was deleted, and no Begin has started a new run since. This mark therefore belongs to the deleted run,
   // unless the event log may have lost that Begin.
-  if (run.isDeletedUnseen() && !after_loss) return false;
+  if (run.isDeletedUnseen() && !loss.is_possible) return false;
   if (mark.run != run.id || run.deleted) return mark.run > run.id;
   if (run.ended()) return false;
   if (mark.ending == Ending::Lost && mark.after.number != 0) return mark.after.number >= run.touched_id.number;
   const auto turn = std::pair(mark.writer, mark.count) <=> std::pair(run.writer, run.count);
   if (mark.endsFromOutside()) return mark.writer == 0 || turn >= 0;
   if (turn <= 0) return false;
-  if (mark.step != Step::Open) return !mark.hasPlace() || acceptsOffset(run, mark, after_loss);
+  if (mark.step != Step::Open) return !mark.hasPlace() || acceptsOffset(run, mark, loss.is_unbounded);
   const Body* known = run.find(mark.key);
   return !run.isTwinOfWriter(mark.writer) && (known == nullptr || !known->complete);
 }
 
-bool applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped, bool after_loss) {
+bool applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped, const PriorLoss& loss) {
+  const bool leaves_hole_unverified = loss.is_possible && !loss.is_unbounded && abandonsBody(run, mark);
+  if (loss.is_possible && run.body.complete) run.unverified_upto = stamped.position;
   const bool begins = mark.run != run.id || run.deleted;
   if (begins) run.begin(mark.run, stamped, mark.step == Step::Begin);
+  // Another run may have begun among the evicted events. Nodes that have read them then reject this Begin.
+  if (mark.basis.found != Basis::Found::Unsaid && mark.basis.read < loss.unread_upto) {
+    run.whole = false;
+    run.needs_gap = true;
+  }
   if (begins || (mark.writer != 0 && mark.writer != run.writer)) {
     run.changeWriter(mark);
     if (mark.bodyName() != run.body.name) {
       const bool cuts_body = !begins && mark.step == Step::Open && !run.body.complete;
-      if (cuts_body && !after_loss) run.needs_gap = true;
+      if (cuts_body && !loss.is_unbounded) run.needs_gap = true;
       run.beginBody(mark, stamped.id);
     }
+    run.body.of_earlier_run = false;
   }
-  const bool follows_gap = after_loss && !begins;
+  const bool follows_gap = loss.is_unbounded && !begins;
   if (mark.hasPlace() && !follows_gap && !continuesBody(run, mark)) run.needs_gap = true;
+  if (leaves_hole_unverified) run.needs_gap = true;
+  // Without the run's earlier marks, this node may have accepted a chunk that other nodes rejected.
+  if (mark.ending == Ending::Done && !run.whole) run.has_continuous_end = !std::exchange(run.needs_gap, true);
   run.advance(mark, stamped);
   return mark.step < Step::Begin && std::exchange(run.needs_gap, false);
 }

@@ -18,22 +18,30 @@
 /// rejected. Likewise, a `lost` End, which reports a writer timeout, is rejected if the run has been active since the
 /// event in the End's `after` field.
 ///
-/// After a failover, some nodes have applied marks that the log no longer has. The next writer's number and the next
-/// chunk's offset bring all nodes back to the same state; see docs/internals/journal.md.
+/// After a failover, some nodes have applied marks that the log no longer has. If the log reports a bounded hole (see
+/// log_holes.h), those nodes read their runs again, and the ordinary rules apply. Otherwise, the next writer's number
+/// and the next chunk's offset bring all nodes back to the same state; see docs/internals/journal.md.
 ///
 /// For a given log, the verdict must never change for any mark that 0.1.0 preview 3 understands. Otherwise,
-/// nodes of different versions would deliver different events under the same IDs. The exception is a late mark of a
-/// deleted run, which a node of 0.3.0 or earlier accepts if it has restarted since the deletion.
+/// nodes of different versions would deliver different events under the same IDs. There are two exceptions. A node of
+/// 0.3.0 or earlier accepts a late mark of a deleted run if it has restarted since the deletion, and a node of 0.4.0 or
+/// earlier treats every hole as unbounded.
 namespace sse::channel {
 
-/// Returns true if `mark` is accepted as the next mark of the channel whose state is `run`. `after_loss` is true if the
-/// event log has lost events since the last mark that stated the length of the request body (Run::placed). Readers
-/// receive a gap for that loss.
-[[nodiscard]] bool isAcceptedInLog(const Run& run, const WriterMark& mark, bool after_loss);
+/// What the event log may have lost before a mark.
+struct PriorLoss {
+  bool is_possible = false;       ///< a hole follows the last mark that stated the body's length (Run::placed)
+  bool is_unbounded = false;      ///< such a hole has no known survivor, so every reader receives a gap for it
+  bool includes_basis = false;    ///< the mark is a Begin or an Edit, and its node had read events that are now lost
+  std::uint64_t unread_upto = 0;  ///< the log evicted events up to this number before this node could read them
+};
+
+/// Returns true if `mark` is accepted as the next mark of the channel whose state is `run`.
+[[nodiscard]] bool isAcceptedInLog(const Run& run, const WriterMark& mark, const PriorLoss& loss);
 
 /// Updates `run` with a mark that `isAcceptedInLog` has accepted. Returns true if readers must receive a gap before the
 /// mark, because the text may not be continuous. That happens when a node starts after the log has evicted a run's
 /// chunks: it reports a length of 0, and the writer resends the body.
-[[nodiscard]] bool applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped, bool after_loss);
+[[nodiscard]] bool applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped, const PriorLoss& loss);
 
 }  // namespace sse::channel

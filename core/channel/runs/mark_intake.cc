@@ -43,7 +43,30 @@ bool mayResumeAtStaleOffset(const Run& run, const WriterMark& mark, std::uint64_
   return run.growing() && skipped_upto >= run.placed && mark.run == run.id && mark.writer > run.writer;
 }
 
+/// Returns true if the channel has had an event after `position`, whether or not that event is still in memory.
+bool hasChangedAfter(const StoredLog& log, std::uint64_t position) {
+  return log.floor() > position || log.after(position) < log.size();
+}
+
 }  // namespace
+
+void MarkIntake::rollBack(std::uint64_t survivor, std::int64_t now_us) {
+  // An unbounded hole changes the rules for every run, so losing one affects them all.
+  const bool affects_all = unboundedLoss() > survivor;
+  if (affects_all) loss_anywhere_ = 0;
+  retention_.distrustLog(names_.base(), names_.nameOf(survivor).number);
+  store_.channels().each([&](StoredLog& log) {
+    if (!log.growth) log.recovered = false;
+    if ((!log.growth && !log.deleted) || (!affects_all && !hasChangedAfter(log, survivor))) return;
+    if (const Run* run = log.run(); run != nullptr && !run->edited && run->start > survivor) {
+      retention_.vanished.add(log.name(), *run, now_us);
+    }
+    runStateOf(log);
+    retention_.forgetRunState(log);
+    runStateOf(log).skips = true;
+    skipped_.push_back(log.name());
+  });
+}
 
 LocalRunState& MarkIntake::runStateOf(StoredLog& log) {
   if (log.growth) return *log.growth;
@@ -94,14 +117,17 @@ Admitted MarkIntake::admitFromLog(StoredLog& log, const Mark& mark, const Stampe
   }
   const auto* written = std::get_if<WriterMark>(&mark);
   if (written != nullptr && written->basis.found == Basis::Found::EndedRun) run_state.follows_unknown = true;
-  const bool after_loss = lossInLog() >= run_state.run.placed;
+  auto loss = retention_.holes.before(mark, stamped, run_state.run);
+  if (unboundedLoss() >= run_state.run.placed) loss.is_possible = loss.is_unbounded = true;
   // Consider only events that this node missed but other nodes may have read. If the event log itself records the loss,
   // every node sends a gap at the same position, so a reader cannot bypass that gap by switching nodes.
-  const auto skipped_upto = loss_anywhere_ > names_.base() + retention_.log_loss ? loss_anywhere_ : 0;
+  const auto skipped_upto = loss_anywhere_ > names_.base() + retention_.holes.newestUnbounded() ? loss_anywhere_ : 0;
+  const auto unread_upto = std::max({names_.base(), skipped_upto, std::min(retention_.log_begins, names_.start())});
+  loss.unread_upto = unread_upto - names_.base();
   if (written != nullptr && mayResumeAtStaleOffset(run_state.run, *written, skipped_upto)) {
     run_state.run.needs_gap = true;
   }
-  if (!run_state.addFromLog(mark, stamped, after_loss, retention_.limits().left_out_ranges)) {
+  if (!run_state.addFromLog(mark, stamped, loss, retention_.limits().left_out_ranges)) {
     ++retention_.runs.left_out;
     if (run_state.discontinuities.contains(stamped.position)) {
       // The gap takes the position of the rejected mark, so later IDs do not change.
@@ -126,13 +152,13 @@ Admitted MarkIntake::admitFromLog(StoredLog& log, const Mark& mark, const Stampe
 void MarkIntake::keepLossIn(StoredLog& log) {
   const Run& run = log.growth->run;
   const bool goes_on = run.begun() && (!run.ended() || run.last > store_.head());
-  if (!names_.followsLog() || !goes_on || loss_anywhere_ < run.start) return;
-  if (std::exchange(log.growth->gap_position, loss_anywhere_) == loss_anywhere_) return;
+  if (!names_.followsLog() || !goes_on || newest_hole_ < run.start) return;
+  if (std::exchange(log.growth->gap_position, newest_hole_) == newest_hole_) return;
   const StoredLog& to_all = store_.broadcasts();
-  const auto count = to_all.after(loss_anywhere_);
+  const auto count = to_all.after(newest_hole_);
   Entry* loss = count > 0 ? to_all.at(count - 1) : nullptr;
-  const bool is_kept = loss != nullptr && loss->position() == loss_anywhere_ && loss->kind() == EventKind::Hole;
-  if (is_kept && log.after(loss_anywhere_ - 1) == log.size()) {
+  const bool is_kept = loss != nullptr && loss->position() == newest_hole_ && loss->kind() == EventKind::Hole;
+  if (is_kept && log.after(newest_hole_ - 1) == log.size()) {
     store_.addTo(*loss, log, retention_.limits().backlog_bytes);
   } else {
     retention_.noteSkipped(log, store_.head());
@@ -237,7 +263,7 @@ void MarkIntake::append(StoredLog& log, Entry& entry, const Arrival& arrival) {
   }
   const bool same_writer = run_state.turn->load(std::memory_order_relaxed) == run_state.run.writer;
   const bool usual = entry.step() == Step::Piece && same_writer && run_state.run.state == Run::Writer::Here;
-  if (!usual) retention_.updateRunState(log);
+  if (!usual || run_state.idle_order != 0) retention_.updateRunState(log);
 }
 
 /// Handles an ordinary event in a channel with a run. With the relay, the event can undo a `lost` End, because another

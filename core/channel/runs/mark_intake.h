@@ -41,8 +41,13 @@ class MarkIntake {
     if (log.growth) keepAlive(log, entry, arrival);
   }
   /// Records that readers of all channels receive a gap at `position`.
-  void noteLossAnywhere(std::uint64_t position) { loss_anywhere_ = position; }
-  /// With an event log, adds the gap recorded by `noteLossAnywhere` to the history of `log` if it affects the channel's
+  void noteLossAnywhere(std::uint64_t position) { loss_anywhere_ = newest_hole_ = position; }
+  /// Records a bounded hole (see log_holes.h) at `position`.
+  void noteBoundedHole(std::uint64_t position) { newest_hole_ = position; }
+  /// Discards the runs that depend on events after the position `survivor`, because the event log has lost those
+  /// events. The marks of these channels are skipped until they have been recovered. It visits every channel.
+  void rollBack(std::uint64_t survivor, std::int64_t now_us);
+  /// With an event log, adds the newest hole for all channels to the history of `log` if it affects the channel's
   /// run. Call it before adding any entry to a channel that has had a mark, and before a reader joins a run.
   void keepLossIn(StoredLog& log);
   /// Returns the run state of the channel `log`, creating it if necessary.
@@ -62,7 +67,11 @@ class MarkIntake {
   /// With an event log, returns the newest position at which events of any channel may have been lost, or a position
   /// before every mark if there is none. It can predate this node's journal, because recovery reads older events.
   [[nodiscard]] std::uint64_t lossInLog() const {
-    return std::max(loss_anywhere_, names_.base() + retention_.log_loss);
+    return std::max(loss_anywhere_, names_.base() + retention_.holes.newest());
+  }
+  /// Like `lossInLog`, but ignores bounded holes.
+  [[nodiscard]] std::uint64_t unboundedLoss() const {
+    return std::max(loss_anywhere_, names_.base() + retention_.holes.newestUnbounded());
   }
   /// Returns true if an ordinary event at `position` comes after the End of one of its channels, or is addressed to a
   /// channel that consists of Edits. Without an event log, also returns true for an Edit that deletes its channel and
@@ -89,6 +98,7 @@ class MarkIntake {
   const Link link_;
   bool any_came_ = false;
   std::uint64_t loss_anywhere_ = 0;
+  std::uint64_t newest_hole_ = 0;  ///< like `loss_anywhere_`, but includes bounded holes
   std::vector<std::string> skipped_;
   RejectedRanges unaccepted_;  ///< marks from the event log, of all channels, that were rejected or not validated
 };

@@ -45,6 +45,30 @@ std::uint64_t Run::nextWriter(std::uint64_t random, bool skip_lost) const {
 
 bool Run::isTwinOfWriter(std::uint64_t other) const { return other >> kWriterBits == writer >> kWriterBits; }
 
+WriterMark Run::lostEnd() const {
+  return {.step = Step::End,
+          .ending = Ending::Lost,
+          .run = id,
+          .writer = writer,
+          .count = count,
+          .key = body.key,
+          .after = touched_id,
+          .basis = {.body = body.name, .bytes = body.bytes}};
+}
+
+WriterMark Run::repeatedClose() const {
+  return {.step = Step::Close,
+          .run = id,
+          .writer = writer,
+          .count = count + 1,
+          .key = body.key,
+          .from = body.bytes,
+          .to = body.bytes,
+          .digest = body.digest,
+          .timeout_ms = timeout_ms,
+          .ttl_ms = ttl_ms};
+}
+
 void Run::begin(std::uint64_t number, const Stamped& first, bool is_begin) {
   Run next;
   if (begun()) {

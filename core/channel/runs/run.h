@@ -61,9 +61,13 @@ struct Run {
   bool whole = false;      ///< `start` is the run's Begin, and nothing is missing before it
   std::uint64_t last = 0;  ///< position of the newest mark
   Identity last_id;
-  std::uint64_t placed = 0;       ///< position of the newest mark that stated the body's length, or else `start`
-  std::uint64_t first_shown = 0;  ///< position of the first chunk or End that this node has seen, or 0
-  bool needs_gap = false;         ///< with an event log: readers must receive a gap before the next chunk or End
+  std::uint64_t placed = 0;         ///< position of the newest mark that stated the body's length, or else `start`
+  std::uint64_t first_shown = 0;    ///< position of the first chunk or End that this node has seen, or 0
+  bool needs_gap = false;           ///< with an event log: readers must receive a gap before the next chunk or End
+  bool has_continuous_end = false;  ///< with an event log: the End has a gap only because the run is not `whole`
+  bool has_plain_events = false;    ///< the run contains events without a mark, which have no offset
+  /// With an event log: position of the newest mark that followed a hole between two bodies, or 0.
+  std::uint64_t unverified_upto = 0;
   /// Position of the newest Open that skipped writer numbers, or else `start`. If the event log has a loss after it,
   /// the next Open must skip numbers; see `nextWriter`.
   std::uint64_t renumbered = 0;
@@ -84,6 +88,12 @@ struct Run {
   [[nodiscard]] bool lacksBeginAfter(std::uint64_t position) const {
     return begun() && !whole && !edited && start > position;
   }
+  /// Returns true if a bounded hole at `position` (see log_holes.h) lies within a body, in a run that has only chunks.
+  /// The offset and digest of the next chunk then show whether the run has lost anything.
+  [[nodiscard]] bool verifiesHoleAt(std::uint64_t position) const {
+    if (!begun() || edited || has_plain_events || position < start || position < unverified_upto) return false;
+    return position < last || (growing() && !body.complete);
+  }
   /// Returns the ending that is reported to clients.
   [[nodiscard]] Ending shownEnding() const { return failed ? Ending::Lost : ending; }
   /// Returns the ending that is reported to the writer of the body with this key. An incomplete body that another body
@@ -100,6 +110,10 @@ struct Run {
   /// Returns true if the writer number `other` was chosen concurrently with the newest writer's, so that neither writer
   /// knew of the other.
   [[nodiscard]] bool isTwinOfWriter(std::uint64_t other) const;
+  /// Returns the mark that ends the run as `lost`. It is accepted only if the run has no activity in the meantime.
+  [[nodiscard]] WriterMark lostEnd() const;
+  /// Returns a mark that only repeats that the newest body is complete. Requires Writer::None in an open run.
+  [[nodiscard]] WriterMark repeatedClose() const;
 
   /// Resets this object to the run `number`, remembering the bodies and the last mark of the previous run. `first` is
   /// the first mark of the run that this node has seen, and `is_begin` is true if that mark is the run's Begin.

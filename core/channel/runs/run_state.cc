@@ -14,13 +14,13 @@ bool resendsBytes(const Run& run, const WriterMark& mark) {
 
 }  // namespace
 
-bool RunState::addFromLog(const Mark& mark, const Stamped& stamped, bool after_loss, std::size_t max_ranges) {
+bool RunState::addFromLog(const Mark& mark, const Stamped& stamped, const PriorLoss& loss, std::size_t max_ranges) {
   const auto* edit = std::get_if<EditMark>(&mark);
   const auto* written = std::get_if<WriterMark>(&mark);
-  if (edit != nullptr && edits.accepts(run, *edit)) {
+  if (edit != nullptr && !loss.includes_basis && edits.accepts(run, *edit)) {
     edits.apply(run, *edit, stamped);
-  } else if (written != nullptr && isAcceptedInLog(run, *written, after_loss)) {
-    if (applyFromLog(run, *written, stamped, after_loss)) discontinuities.add(stamped.position, max_ranges);
+  } else if (written != nullptr && !loss.includes_basis && isAcceptedInLog(run, *written, loss)) {
+    if (applyFromLog(run, *written, stamped, loss)) discontinuities.add(stamped.position, max_ranges);
     discontinuities.endRange();
   } else {
     if (!std::holds_alternative<PauseMark>(mark)) left_out.add(stamped.position, max_ranges);
@@ -37,6 +37,7 @@ bool RunState::addFromLog(const Mark& mark, const Stamped& stamped, bool after_l
 }
 
 bool RunState::noteOrdinary(const Identity& id) {
+  run.has_plain_events = run.has_plain_events || run.growing();
   if (!run.growing() || run.state != Run::Writer::None) return false;
   run.touched_id = id;
   return true;

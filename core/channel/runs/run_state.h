@@ -7,6 +7,7 @@
 
 #include "channel/entry.h"
 #include "channel/runs/edits.h"
+#include "channel/runs/log_rules.h"
 #include "channel/runs/mark.h"
 #include "channel/runs/rejected_ranges.h"
 #include "channel/runs/relay_rules.h"
@@ -27,9 +28,8 @@ struct RunState {
   RejectedRanges discontinuities;  ///< marks that need a gap before them or, if rejected, in their place
 
   /// Validates the next mark from the event log, and either applies it or records it as rejected. Returns true if the
-  /// mark is accepted. `after_loss` is true if the event log has lost events since the last mark that stated the length
-  /// of the request body. `max_ranges` limits the size of `left_out` and `discontinuities`.
-  bool addFromLog(const Mark& mark, const Stamped& stamped, bool after_loss, std::size_t max_ranges);
+  /// mark is accepted. `max_ranges` limits the size of `left_out` and `discontinuities`.
+  bool addFromLog(const Mark& mark, const Stamped& stamped, const PriorLoss& loss, std::size_t max_ranges);
   /// Records an event without a mark. Returns true if the event restarts the writer timeout, which it does when a run
   /// is in progress and has no writer.
   bool noteOrdinary(const Identity& id);
@@ -51,6 +51,7 @@ struct LocalRunState : RunState {
   bool counts_as_written = false;                ///< the run is included in RunCounts::written
   std::uint64_t end_order = 0;                   ///< key in Retention's list of ended channels, or 0 if not listed
   std::uint64_t edit_order = 0;  ///< key in Retention's list of channels that consist of Edits, or 0 if not listed
+  std::uint64_t idle_order = 0;  ///< key in Retention::idleRuns, or 0 if not listed
   std::size_t state_bytes = 0;   ///< this channel's share of RunCounts::state_bytes
 
   // The following fields apply when this node has not read the event log from its beginning.

@@ -7,6 +7,7 @@
 #include "channel/history.h"
 #include "sse/channel_pattern.h"
 #include "sse/channel_protocol.h"
+#include "sse/log_status.h"
 #include "sse/presence.h"
 #include "sse/units.h"
 
@@ -20,6 +21,8 @@ constexpr std::int64_t kDoubtUs = 60'000'000;
 /// A channel whose Edits the event log has evicted counts as expired if it has less than this time left to live. The
 /// event log's age limit evicts an Edit at about the time when its channel expires.
 constexpr std::int64_t kMinKeptMs = 2000;
+/// Limits how many runs `endEvicted` and `endVanished` end in one call, because they hold the journal's lock.
+constexpr std::size_t kMaxForcedEnds = 1024;
 
 /// Returns false if the entry precedes the query's start position in every log that contains it.
 bool isSince(const Entry& entry, const Query& query) {
@@ -159,7 +162,7 @@ ChannelState Runs::state(std::string_view channel) const {
   ChannelState state;
   state.head = parts_.names.nameOf(parts_.store.head());
   state.unknown = parts_.names.followsLog() && needsRecovery(log, parts_.retention);
-  state.log_loss = parts_.retention.log_loss;
+  state.log_loss = parts_.retention.holes.newest();
   state.headroom = headroomOf(parts_.retention);
   if (log == nullptr) return state;
   state.plain = log->plain;
@@ -256,7 +259,72 @@ bool Runs::isSkipped(std::string_view channel) const {
 
 std::uint64_t Runs::logLoss() const {
   const base::Lock lock(parts_.mutex);
-  return parts_.retention.log_loss;
+  return parts_.retention.holes.newest();
+}
+
+std::uint64_t Runs::unboundedLogLoss() const {
+  const base::Lock lock(parts_.mutex);
+  return parts_.retention.holes.newestUnbounded();
+}
+
+std::uint64_t Runs::witnessedLogLoss() const {
+  const base::Lock lock(parts_.mutex);
+  return parts_.retention.witnessed_hole;
+}
+
+std::optional<std::uint64_t> Runs::holeCovering(std::uint64_t position) const {
+  const base::Lock lock(parts_.mutex);
+  const auto base = parts_.names.base();
+  const auto hole = position > base ? parts_.retention.holes.covering(position - base) : std::nullopt;
+  return hole ? std::optional(base + *hole) : std::nullopt;
+}
+
+bool Runs::hidesHole(const Log* of, const Entry& hole, std::uint64_t before) const {
+  const auto survivor = of->marked.load(std::memory_order_relaxed) ? survivorOf(hole.view()) : std::nullopt;
+  if (!survivor || before > parts_.names.base() + *survivor) return false;
+  const base::Lock lock(parts_.mutex);
+  const Run* run = stored(*of).run();
+  // A channel keeps only the last of consecutive holes (MarkIntake::keepLossIn), which may stand for an unbounded one.
+  return run != nullptr && run->verifiesHoleAt(hole.position()) && parts_.intake.marks.unboundedLoss() < run->start;
+}
+
+std::optional<std::uint64_t> Runs::oldestIdleMark() const {
+  const base::Lock lock(parts_.mutex);
+  const auto& idle = parts_.retention.idleRuns();
+  return idle.empty() ? std::nullopt : std::optional(idle.begin()->first);
+}
+
+void Runs::endEvicted(std::uint64_t position) {
+  const base::Lock lock(parts_.mutex);
+  auto& overdue = parts_.retention.overdue;
+  for (const auto& [last_mark, log] : parts_.retention.idleRuns()) {
+    if (last_mark > position || overdue.size() >= kMaxForcedEnds) break;
+    const Run& run = *log->run();
+    // Posted events have no marks. If the log still has some, a new mark shows later nodes that they belong to a run.
+    const bool has_events = parts_.names.positionOf(run.touched_id).value_or(0) > position;
+    overdue.push_back(entryOf(log->name(), has_events ? run.repeatedClose() : run.lostEnd()));
+  }
+}
+
+void Runs::endVanished(std::int64_t now_us) {
+  const base::Lock lock(parts_.mutex);
+  auto& retention = parts_.retention;
+  auto& vanished = retention.vanished.by_channel;
+  for (auto next = vanished.begin(); next != vanished.end() && retention.overdue.size() < kMaxForcedEnds;) {
+    const auto& [channel, record] = *next;
+    const StoredLog* log = parts_.store.find(channel);
+    const LocalRunState* state = log != nullptr ? log->growth.get() : nullptr;
+    // Any accepted mark or deletion since the failover has decided what becomes of the channel.
+    const auto lost_at = parts_.names.positionOf(record.last_activity);
+    if (state == nullptr || !lost_at || state->run.edited || std::max(state->run.last, state->run.placed) > *lost_at) {
+      next = vanished.erase(next);
+      continue;
+    }
+    if (!state->skips && record.isOverdue(retention.silence_from_us, now_us)) {
+      retention.overdue.push_back(entryOf(channel, record.end()));
+    }
+    ++next;
+  }
 }
 
 std::uint64_t Runs::logBegins() const {
@@ -297,7 +365,7 @@ void Runs::recover(std::string_view channel, RecoveredState recovered, std::int6
   const base::Lock lock(parts_.mutex);
   auto& retention = parts_.retention;
   retention.log_begins = std::max(retention.log_begins, recovered.lost);
-  retention.log_loss = std::max(retention.log_loss, recovered.log_loss);
+  retention.holes.add(recovered.holes);
   StoredLog* log = retention.findOrMake(channel, now_us);
   if (log == nullptr) return;
   log->plain = log->plain || recovered.plain;
@@ -337,8 +405,16 @@ void Runs::noteRewind(std::string_view channel, std::int64_t now_us) {
 
 Runs::Older Runs::judgeOlder(const Entry& entry, const Query& query) const {
   if (!visible(entry, query) || !isSince(entry, query)) return Older::Hidden;
-  if (entry.step() == Step::None) return Older::Shown;
+  const bool is_hole_for_one_channel = entry.kind() == EventKind::Hole && query.logs.size() == 1;
+  if (entry.step() == Step::None && !is_hole_for_one_channel) return Older::Shown;
   const base::Lock lock(parts_.mutex);
+  if (is_hole_for_one_channel) {
+    // Such a stream finishes with its run, so later holes do not concern it.
+    const Run* run = stored(*query.logs.front()).run();
+    return run != nullptr && run->ended() && run->last < entry.position() ? Older::Hidden : Older::Shown;
+  }
+  // The page was read before a failover lost this mark and its verdict. The reader receives a gap at the hole.
+  if (parts_.retention.holes.covering(entry.identity().number)) return Older::Hidden;
   const StoredLog* log = parts_.store.find(entry.channel());
   if (log == nullptr || !log->growth) return Older::Shown;
   const RejectedRanges& rejected = log->growth->left_out;

@@ -53,9 +53,9 @@ struct ChannelState {
 /// The state of one channel as rebuilt from the event log, up to the journal's newest position.
 struct RecoveredState {
   RunState run_state;
-  bool plain = false;          ///< the channel has events without a mark
-  std::uint64_t lost = 0;      ///< the event log has evicted everything up to this position
-  std::uint64_t log_loss = 0;  ///< number of the newest event read that reports a possible loss, or 0
+  bool plain = false;      ///< the channel has events without a mark
+  std::uint64_t lost = 0;  ///< the event log has evicted everything up to this position
+  LogHoles holes;
 };
 
 /// A channel that consists of Edits, all of which the event log has evicted.
@@ -122,6 +122,23 @@ class Runs {
   [[nodiscard]] bool isSkipped(std::string_view channel) const;
   /// Returns the number of the newest event with which the event log reports a possible loss, or 0 if none is known.
   [[nodiscard]] std::uint64_t logLoss() const;
+  /// Like `logLoss`, but ignores bounded holes (see log_holes.h).
+  [[nodiscard]] std::uint64_t unboundedLogLoss() const;
+  /// Like `logLoss`, but only for holes that have taken events which this node had already read.
+  [[nodiscard]] std::uint64_t witnessedLogLoss() const;
+  /// Returns the position of the bounded hole that reports the event at `position` as lost, if there is one.
+  [[nodiscard]] std::optional<std::uint64_t> holeCovering(std::uint64_t position) const;
+  /// Returns true if a reader of `log` that has read up to the position `before` needs no gap for `hole`: it has
+  /// received no lost event, and the channel's run verifies its own continuity there.
+  [[nodiscard]] bool hidesHole(const Log* log, const Entry& hole, std::uint64_t before) const;
+  /// Returns the lowest position of a newest mark among the open runs without a connected writer.
+  [[nodiscard]] std::optional<std::uint64_t> oldestIdleMark() const;
+  /// Ends the open runs without a connected writer of which the event log has nothing left, because it has evicted
+  /// everything up to `position`. `takeOverdue` returns the marks. One call creates a limited number of them, so repeat
+  /// it periodically.
+  void endEvicted(std::uint64_t position);
+  /// Like `endEvicted`, for runs that a failover has lost entirely; see VanishedRuns.
+  void endVanished(std::int64_t now_us);
   /// Returns the position up to which the event log is known to have evicted everything.
   [[nodiscard]] std::uint64_t logBegins() const;
   /// Like `logBegins`, but returns nullopt if no channel consists of Edits.

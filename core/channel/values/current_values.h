@@ -98,6 +98,9 @@ class CurrentValues final : public ValueSync {
   /// Records that the saved copy is complete up to event number `saved`, and returns the next changes to save. Returns
   /// nullopt if the table is not serving.
   [[nodiscard]] std::optional<Unsaved> unsavedAfter(std::uint64_t saved);
+  /// Records that changes were certainly lost, as opposed to possibly lost in a hole of the event log.
+  void noteLostChanges() { has_lost_changes_ = true; }
+  [[nodiscard]] bool hasLostChanges() const { return has_lost_changes_; }
   /// While this is false, publishes that would change a value are rejected.
   void setCanSave(bool can_save);
   /// Returns the next values after `place`, a position in the table's order of changes, without removals, and advances
@@ -118,6 +121,7 @@ class CurrentValues final : public ValueSync {
   const std::function<void(unsigned loop)>& wake_;
   const std::uint64_t started_ = stampOfNow();
   const Log* any_change_ = nullptr;
+  std::atomic<bool> has_lost_changes_{false};
   std::atomic<Clock::time_point> search_paused_until_{};
   Clock::duration search_time_ SSE_GUARDED_BY(parts_.mutex){};  ///< since the last pause
   Tag epoch_ SSE_GUARDED_BY(parts_.mutex);

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "sse/event.h"
+#include "sse/units.h"
 
 /// Messages with which a persistent transport (Guarantees::log) reports the condition of its storage.
 namespace sse {
@@ -49,5 +51,19 @@ struct LogRangesSkipped {
   Tag log{};
   std::vector<NumberRange> ranges;
 };
+
+/// After a crash or failover, a log stores an EventKind::Hole whose number is above every number that it may have lost.
+/// That hole is *bounded* if its body is this prefix and the decimal number of the last event that survived, as in
+/// `survivor:41`. This promises that nothing up to that event was lost, and that no event lies between it and the hole.
+/// Readers that can verify their own continuity then receive no gap. The body must be the same in every read, and a
+/// running node must receive the hole in PeerEvents before it receives a page from the recovered server.
+inline constexpr std::string_view kSurvivorPrefix = "survivor:";
+
+/// Returns the last surviving number if `event` is a bounded hole. [any]
+[[nodiscard]] inline std::optional<std::uint64_t> survivorOf(const EventView& event) {
+  if (event.kind != EventKind::Hole || !event.channel.empty() || !event.body.starts_with(kSurvivorPrefix)) return {};
+  const auto survivor = parseNumber<std::uint64_t>(event.body.substr(kSurvivorPrefix.size()));
+  return survivor && *survivor < event.id.number ? survivor : std::nullopt;
+}
 
 }  // namespace sse

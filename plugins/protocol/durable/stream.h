@@ -30,7 +30,8 @@ struct Offset {
 
 /// The second half of a stream's offsets. It identifies the event log and the last data loss in the stream's lifetime.
 /// For example, a failover at event 1,000,042 may lose appends, so it changes the offset of event 40. A reader that
-/// presents the old offset must have received it before the failover, and gets status 410.
+/// presents the old offset must have received it before the failover. It gets status 410, unless the log reports which
+/// events have survived.
 struct Era {
   Tag log{};
   std::uint64_t loss = 0;  ///< the log may have lost events before this number; 0 if no loss is known
@@ -80,8 +81,8 @@ struct Stream : DurableConfig {
   [[nodiscard]] bool hasType(std::string_view other) const;
   /// Returns the number of the newest event, which may be inherited from the source.
   [[nodiscard]] std::uint64_t last(const Tail& tail) const { return tail.last != 0 ? tail.last : at; }
-  /// Returns true if a reader can still resume from `offset`. It cannot after a data loss, or if the offset belongs to
-  /// another log or to an earlier stream with this name.
+  /// Returns true if a reader can still resume from `offset`. It cannot if its event may be lost, or if the offset
+  /// belongs to another log or to an earlier stream with this name.
   [[nodiscard]] bool knows(const Offset& offset, const Tail& tail) const {
     if (tail.is_skipped(offset.number)) return false;
     // An offset beyond the end that encodes a different loss was issued after a failover that this log has not seen.
@@ -89,7 +90,10 @@ struct Stream : DurableConfig {
     if (offset.number > last(tail) && !era.issued(offset)) return false;
     // Another node can issue the offset of a lost append, because it still has that append in memory.
     if (offset.number > last(tail) && offset.number < era.loss) return false;
-    return era.follows(offset) && (offset.number <= at || offset.number >= tail.first);
+    // If the log lists the numbers before its last loss as skipped, the first check has already shown what survived.
+    const bool is_loss_bounded = era.loss != 0 && tail.is_skipped(era.loss - 1);
+    return (is_loss_bounded ? era.has(offset) : era.follows(offset)) &&
+           (offset.number <= at || offset.number >= tail.first);
   }
   /// Returns the ranges that contain the events after the number `after`, or nullopt if the log has evicted the fork's
   /// list of inherited ranges.

@@ -18,7 +18,7 @@ EventLog::EventLog(Host& host, UrlOption& url, const LogConfig& config)
                {.entered = [this](const Session::Entry& entry) { onEntered(entry); },
                 .failed = [this](const SqlError& error) { onFailed(error); },
                 .notified = [this] { feed_.wake(); }}),
-      feed_(host, session_, {.delivered = [this] { appender_.delivered(); }, .current = [this] { onCurrent(); }}),
+      feed_(host, session_, {.delivered = [this] { onDelivered(); }, .current = [this] { onCurrent(); }}),
       appender_(host, session_, health_, config.timeout, [this](std::uint64_t number) { feed_.expect(number); }),
       history_(host, session_, [this](std::uint64_t number) { feed_.expect(number); }),
       values_(host, session_),
@@ -34,7 +34,14 @@ void EventLog::stop() {
 
 void EventLog::onEntered(const Session::Entry& entry) {
   if (entry.has_changed) appender_.changeLog();
+  history_.pause();
   feed_.start(entry.newest_notice);
+}
+
+void EventLog::onDelivered() {
+  // If the log has lost events that this node had read, the feed's first result starts with the hole.
+  history_.resume();
+  appender_.delivered();
 }
 
 void EventLog::onCurrent() {
@@ -48,6 +55,7 @@ void EventLog::onCurrent() {
 
 void EventLog::onFailed(const SqlError& error) {
   feed_.stop();
+  history_.resume();
   appender_.close();
   values_.close();
   url_change_.cancel();

@@ -24,6 +24,7 @@ class EventLog {
 
  private:
   void onEntered(const Session::Entry& entry);
+  void onDelivered();
   void onCurrent();
   void onFailed(const SqlError& error);
 

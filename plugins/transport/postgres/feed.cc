@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "sse/log_status.h"
 #include "sse/messages.h"
 
 namespace sse::postgres::transport {
@@ -76,9 +77,10 @@ void Feed::deliver(ReadResult& result) {
   for (const auto& event : result.batch.events) {
     if (event.kind != EventKind::Hole || !was_ever_current_) continue;
     recoveries_.add();
-    host_.log().write(Level::Warning, "postgres-log-recovered",
-                      "the database may have lost events in a crash, a failover or a restore, so clients receive a gap",
-                      {{"number", std::to_string(event.id.number)}});
+    std::string text =
+        "the database may have lost events in a crash, a failover or a restore, so clients receive a gap";
+    if (!survivorOf(event)) text += "; to keep runs intact next time, run the output of `sse-cluster sql --log` again";
+    host_.log().write(Level::Warning, "postgres-log-recovered", text, {{"number", std::to_string(event.id.number)}});
   }
   PeerEvents message{.peer = "postgres", .batch = std::move(result.batch), .hole = {}};
   if (result.lost > session_.reached()) message.hole = Identity{session_.epoch(), result.lost};

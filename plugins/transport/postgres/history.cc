@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t kMaxLastEvents = 10'000;  ///< upper limit of N in `?last=N`
 constexpr Duration kMaxSearchTime{15'000};      ///< for `?last=N`; the node has stopped waiting by then
+constexpr std::size_t kMaxDelayedReads = 256;   ///< more than the node has in flight
 
 bool wantsAllChannels(const OlderEventsWanted& wanted) {
   return std::ranges::find(wanted.channels, kEveryChannel) != wanted.channels.end();
@@ -32,8 +33,15 @@ History::History(Host& host, Session& session, std::function<void(std::uint64_t)
       subscription_(
           host.bus().subscribe<OlderEventsWanted>([this](const OlderEventsWanted& wanted) { read(wanted); })) {}
 
+void History::resume() {
+  is_paused_ = false;
+  for (const auto& wanted : std::exchange(delayed_, {})) read(wanted);
+}
+
 void History::read(const OlderEventsWanted& wanted) {
   if (!session_.isOpen()) return fail(wanted.ticket);
+  if (is_paused_ && wanted.last == 0)
+    return delayed_.size() < kMaxDelayedReads ? delayed_.push_back(wanted) : fail(wanted.ticket);
   if (wanted.last == 0) return readPage(wanted);
   const auto deadline = host_.loop().now() + kMaxSearchTime;
   wanted.last == 1 && wantsAllChannels(wanted) ? findEnd(wanted, deadline) : findLast(wanted, deadline);

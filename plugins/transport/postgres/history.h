@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 
 #include "sse/messages.h"
@@ -15,6 +16,11 @@ class History {
   /// `found_end` receives the log's newest number whenever the node has requested it.
   History(Host& host, Session& session, std::function<void(std::uint64_t)> found_end);
 
+  /// Delays reads from `pause` until `resume`. Until the node has received the hole of a failover, it would mistake the
+  /// lost events at the end of a page for an eviction.
+  void pause() { is_paused_ = true; }
+  void resume();
+
  private:
   void read(const OlderEventsWanted& wanted);
   void readPage(const OlderEventsWanted& wanted);
@@ -26,6 +32,8 @@ class History {
   Host& host_;
   Session& session_;
   const std::function<void(std::uint64_t)> found_end_;
+  bool is_paused_ = false;
+  std::deque<OlderEventsWanted> delayed_;
   Registration subscription_;
 };
 

@@ -46,7 +46,7 @@ BEGIN
     publisher_id  bytea,
     key           bytea,                 -- the first 16 bytes of idempotency, if duplicates must be detected
     idempotency   bytea,                 -- a key and a content hash; if longer than 24 bytes, a run's metadata
-    body          bytea
+    body          bytea                  -- for a hole, "survivor:" and the number of the row before it
   ) WITH (vacuum_truncate = off, autovacuum_vacuum_scale_factor = 0.05, toast.autovacuum_vacuum_scale_factor = 0.05);
   IF to_regclass('sse_log_by_channel') IS NULL THEN
     CREATE INDEX sse_log_by_channel ON sse_log (channel, (number + 0));
@@ -205,7 +205,7 @@ BEGIN
   END $$;
 
   -- Starts a node's session, and first stores a hole if events may have been lost. The node has read known_epoch up to
-  -- "reached". It passes the token to all other calls.
+  -- "reached", and may set sse_log.reached_ms_ago to say when. It passes the token to all other calls.
   CREATE OR REPLACE FUNCTION sse_log_enter(
     node_format bigint, known_epoch text, reached bigint, former_epochs text,
     OUT token text, OUT log_epoch text, OUT newest_notice bigint
@@ -215,6 +215,8 @@ BEGIN
     newest record;
     is_new boolean;
     is_suspect boolean;
+    reached_at timestamptz =
+      now() - nullif(current_setting('sse_log.reached_ms_ago', true), '')::bigint * interval '1 millisecond';
   BEGIN
     PERFORM sse_log_require_usable(node_format);
     PERFORM sse_log_lock(0);
@@ -230,13 +232,18 @@ BEGIN
 
     SELECT number, total INTO newest FROM sse_log ORDER BY number DESC LIMIT 1;
     is_suspect = NOT is_new AND (NOT FOUND OR newest.number < reached OR sse_log_generation() IS NULL);
+    -- The node has read an event from a partitioned primary after this server took over, so no hole reports it yet.
+    IF NOT is_suspect AND reached > sse_log_evicted() AND NOT EXISTS (SELECT FROM sse_log WHERE number = reached) THEN
+      is_suspect = reached_at > (SELECT max(at) FROM sse_log WHERE channel = '' AND number + 0 > reached AND kind = 5);
+    END IF;
     IF is_suspect THEN
       -- The log assigns far fewer than a million numbers per second, so its age in microseconds exceeds every lost
       -- number. The extra hour allows for a clock that is behind the one that created the log.
-      INSERT INTO sse_log (number, total, at, kind, channel) VALUES (
+      INSERT INTO sse_log (number, total, at, kind, channel, body) VALUES (
         greatest((extract(epoch FROM clock_timestamp() - meta.created) + 3600) * 1000000,
                  greatest(newest.number, reached, sse_log_evicted()) + 1000000),
-        coalesce(newest.total, (SELECT max(total) FROM sse_log_evictions), 0), clock_timestamp(), 5, '');
+        coalesce(newest.total, (SELECT max(total) FROM sse_log_evictions), 0), clock_timestamp(), 5, '',
+        convert_to('survivor:' || newest.number, 'UTF8'));
     END IF;
     IF is_new OR is_suspect THEN
       DELETE FROM sse_log_marker;

@@ -14,6 +14,7 @@ EventView eventAt(const Rows& rows, int row, std::int64_t kind, const Identity& 
   // An unknown kind becomes a gap, so that it is neither skipped silently nor sent to the wrong subscribers.
   const bool is_known = kind <= static_cast<std::int64_t>(EventKind::Restricted);
   event.kind = is_known ? static_cast<EventKind>(kind) : EventKind::Hole;
+  if (is_known) event.body = rows.bytes(row, "body");
   if (event.kind == EventKind::Hole) return event;
   const auto channels = rows.bytes(row, "channels");
   const auto end = channels.find('\n');
@@ -21,7 +22,6 @@ EventView eventAt(const Rows& rows, int row, std::int64_t kind, const Identity& 
   if (end != std::string_view::npos) event.more_channels = channels.substr(end + 1);
   event.client = rows.bytes(row, "client");
   event.publisher_id = rows.bytes(row, "publisher_id");
-  event.body = rows.bytes(row, "body");
   // Only the database may detect duplicates. The journal would still remember the keys that a failover has lost.
   if (const auto idempotency = rows.bytes(row, "idempotency"); isMark(idempotency)) event.idempotency = idempotency;
   return event;

@@ -1,6 +1,7 @@
 #include "transport/postgres/session.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "sse/messages.h"
@@ -34,7 +35,14 @@ void Session::connect() {
   const auto known_epoch = Parameter::text(epoch_ == Tag{} ? "" : text(epoch_));
   auto call = appends_.call(
       "enter", {Parameter::bigint(kFormat), known_epoch, numberParameter(reached_), Parameter::text(former_epochs_)});
+  // This is a setting instead of an argument, because the database may have the functions of an older version.
+  const auto age = std::chrono::duration_cast<Duration>(host_.loop().now() - reached_at_);
+  call.insert(call.begin(), Statement{"SET LOCAL sse_log.reached_ms_ago = " + std::to_string(age.count())});
   appends_.send({std::move(call), [this](const Rows& entry) { openOtherLinks(entry); }, failure()});
+}
+
+void Session::advanceTo(std::uint64_t number) {
+  if (std::exchange(reached_, number) != number) reached_at_ = host_.loop().now();
 }
 
 void Session::openOtherLinks(const Rows& entry) {

@@ -40,7 +40,7 @@ class Session {
   [[nodiscard]] const Tag& epoch() const { return epoch_; }
   /// The number up to which the feed has read.
   [[nodiscard]] std::uint64_t reached() const { return reached_; }
-  void advanceTo(std::uint64_t number) { reached_ = number; }
+  void advanceTo(std::uint64_t number);
 
   Link& appends() { return appends_; }
   Link& feed() { return feed_; }
@@ -64,7 +64,8 @@ class Session {
   Tag epoch_{};
   std::string former_epochs_;  ///< separated by spaces, newest first
   std::uint64_t reached_ = 0;
-  int failures_ = 0;  ///< since a session last stayed open for some seconds
+  Clock::time_point reached_at_;  ///< when `reached_` last changed
+  int failures_ = 0;              ///< since a session last stayed open for some seconds
   Registration reconnect_;
   Registration keep_alive_;
 };

@@ -130,7 +130,7 @@ void decodeBatch(std::string_view batch, const Identity& last, std::uint64_t cou
 }
 
 void mergeHoles(std::vector<EventView>& events) {
-  const auto is_hole = [](const EventView& event) { return event.kind == EventKind::Hole; };
+  const auto is_hole = [](const EventView& event) { return event.kind == EventKind::Hole && event.body.empty(); };
   auto kept = std::ranges::find_if(events, is_hole);
   for (auto event = kept; event != events.end(); ++event) {
     const auto next = event + 1;

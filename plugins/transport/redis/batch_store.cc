@@ -22,7 +22,9 @@ std::vector<EventView> decodeItems(const redisReply& items, const Tag& log, log_
   for (std::size_t i = 0; i + 2 < itemsOf(items).size(); i += 3) {
     const Identity last{log, unsignedAt(items, i)};
     const auto count = unsignedAt(items, i + 1);
-    if (count == 0) {
+    if (numberAt(items, i + 1) < 0) {
+      events.emplace_back(holeAt(last)).body = textAt(items, i + 2);
+    } else if (count == 0) {
       decodeRecord(textAt(items, i + 2), last, events);
     } else {
       decodeBatch(textAt(items, i + 2), last, count, events);

@@ -70,6 +70,7 @@ std::optional<StoredEvent> storedEventOf(const redisReply& entry) {
   stored.is_pack = textOf(*texts[0]) == kPack;
   stored.is_batch = textOf(*texts[0]) == "batch";
   event.kind = stored.is_pack || stored.is_batch ? EventKind::Channel : kindOf(textOf(*texts[0]));
+  if (textOf(*texts[0]) == "hole" && texts.size() >= 4) event.body = textOf(*texts[3]);
   if (event.kind == EventKind::Hole) return stored;
   event.channel = textOf(*texts[1]);
   for (std::size_t i = 2; i + 1 < texts.size(); i += 2) {

@@ -4,12 +4,14 @@ import assert from 'node:assert/strict';
 import { onEachTransport } from '../../harness/cluster.mjs';
 import { exported } from '../../harness/exports.mjs';
 import { call } from '../../harness/http.mjs';
-import { assertRefused, isIn, key, put, readAll, shown } from '../../harness/runs.mjs';
+import { Put, assertRefused, has, isIn, key, put, readAll, shown } from '../../harness/runs.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const first = 'Pay 100. ';
 const whole = 'Pay 100. Thanks.';
 const afterGap = ['gap', whole, '[done]'];
+/** A node that has only a later mark of the run also sends a gap before `done` to readers that resume after it. */
+const betweenGaps = ['gap', whole, 'gap', '[done]'];
 const fullLog = { size: 2, retain: '2MiB', where: { persistent: true } };
 
 const send = (node, query, offset, body) =>
@@ -25,7 +27,9 @@ async function publishOther(node, body = 'x') {
 /** Writes the first chunk, and fills the log until it is evicted. */
 async function writeAndEvict(stage, nodes) {
   const [node] = nodes;
-  assert.equal((await send(node, 'end=pause&writer_timeout=5m', 0, first)).status, 200);
+  // Without a connected writer, the eviction would end the run.
+  new Put(stage, node, '/publish/run?writer_timeout=10m', key()).write(first);
+  await has(node, 'run', first.length);
   // A node that falls behind the eviction would send a gap for that reason.
   const follower = await stage.subscribe(nodes.at(-1), '/subscribe/other');
   const isEvicted = async () => {
@@ -57,9 +61,9 @@ async function expectShown(reader, expected) {
 }
 
 /** Checks the readers that return after the run has ended. `lastEventId` is a position during its silence. */
-async function expectGapOnResume(stage, node, lastEventId) {
+async function expectGapOnResume(stage, node, lastEventId, expected = afterGap) {
   await isIn(node, 'run', 'done');
-  assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run', { lastEventId })), afterGap);
+  assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run', { lastEventId })), expected);
   const sdk = await readAll(stage, node, '/subscribe/run?ending=sdk', { lastEventId });
   assert.match(sdk.events[0].data, /events are missing here/);
   const { events } = (await call(node, 'GET', `/events?channel=run&last_event_id=${lastEventId}`)).json();
@@ -73,11 +77,13 @@ for (const [retained, storeMark] of Object.entries({ 'a keep-alive': keepAlive, 
       await writeAndEvict(stage, [node]);
       await storeMark(node);
       const lastEventId = await publishOther(node);
-      await node.restart();
+      await node.kill();
+      await node.start();
+      const expected = storeMark === keepAlive ? betweenGaps : afterGap;
       const live = await stage.subscribe(node, '/subscribe/run', { lastEventId });
       await resend(node);
-      await expectShown(live, afterGap);
-      await expectGapOnResume(stage, node, lastEventId);
+      await expectShown(live, expected);
+      await expectGapOnResume(stage, node, lastEventId, expected);
       assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run')), afterGap);
     },
     { ...fullLog, size: 1 },
@@ -111,7 +117,7 @@ onEachTransport(
     await node.restart();
     await resend(node);
     await node.restart();
-    assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run', { lastEventId })), afterGap);
+    assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run', { lastEventId })), betweenGaps);
     assert.match((await exported(node)).stderr, /1 finished run of which storage has evicted/);
   },
   { ...fullLog, size: 1 },

@@ -1,10 +1,10 @@
 // Redis fails over to a replica that lacks the newest writes of a run. The node `ahead` has read those writes, and the
-// node `behind` has not. The event log keeps its epoch, so both keep their state, and must still accept the same marks.
+// node `behind` has not. The event log keeps its epoch, and both must continue from what it still has.
 import assert from 'node:assert/strict';
 import { hasGap } from '../../harness/cut_off.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
-import { has, key, Put, put, readAll, runStateOf, shown } from '../../harness/runs.mjs';
+import { assertRefused, has, key, Put, put, readAll, runStateOf, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -41,7 +41,7 @@ async function failOver(stage, kept, lost) {
     timeout: '25s',
   }));
   const [ahead, behind] = await redisNodes(stage, 2, { redis });
-  const readers = await Promise.all([ahead, behind].map((node) => stage.subscribe(node, '/subscribe/run')));
+  const readers = await Promise.all([ahead, behind].map((node) => stage.subscribe(node, '/subscribe/news')));
   await until('the replica is linked', async () => /link_status:up/.test(await replica.cli('info')), 30_000);
 
   await kept(ahead);
@@ -87,7 +87,7 @@ scenario(
     for (const body of ['4,', '5,', '6,', '7,']) await write(behind, open, body);
     await write(behind, '/publish/run', '8');
     assert.equal(await textAt(stage, behind), '0,gap4,5,6,7,8[done]');
-    assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5,6,7,8[done]');
+    assert.equal(await textAt(stage, ahead), '0,gap4,5,6,7,8[done]');
   },
   options,
 );
@@ -102,8 +102,9 @@ scenario(
     await waiting;
     for (const body of ['5,', '6,', '7,']) await write(behind, open, body);
     await write(behind, '/publish/run', '8');
-    assert.equal(await textAt(stage, behind), '0,gap4,5,6,7,8[done]');
-    assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5,6,7,8[done]');
+    // The request opens its body twice, and the abandoned first attempt causes the second gap.
+    assert.equal(await textAt(stage, behind), '0,gapgap4,5,6,7,8[done]');
+    assert.equal(await textAt(stage, ahead), '0,gapgap4,5,6,7,8[done]');
   },
   options,
 );
@@ -138,21 +139,22 @@ scenario(
     await until('both nodes have the same bytes', async () => (await runStateOf(ahead, 'run')).bytes === 4);
     await write(ahead, paused, '2,3,4,', from(4));
     await write(behind, '/publish/run', '5', from(10));
-    assert.equal(await textAt(stage, behind), '0,gap1,2,3,4,5[done]');
-    assert.equal(await textAt(stage, ahead), '0,1,2,3,gap1,2,3,4,5[done]');
+    assert.equal(await textAt(stage, behind), '0,1,2,3,4,5[done]');
+    assert.equal(await textAt(stage, ahead), '0,1,2,3,4,5[done]');
   },
   options,
 );
 
 scenario(
-  'a writer that continues after the lost bytes ends the run on both nodes',
+  'a writer cannot continue after the lost bytes at either node',
   async (stage) => {
     const { ahead, behind, reconnect } = await failOverWithinBody(stage);
     await reconnect();
-    await write(ahead, paused, '4,', from(8));
-    await write(behind, '/publish/run', '5', from(10));
-    assert.equal(await textAt(stage, behind), '0,gap4,5[done]');
-    assert.equal(await textAt(stage, ahead), '0,1,2,3,gap4,5[done]');
+    for (const node of [ahead, behind]) {
+      const response = await put(node, paused, '4,', from(8));
+      assertRefused(response, 409, 'offset-mismatch');
+      assert.equal(response.bytes, 2);
+    }
   },
   options,
 );

@@ -177,7 +177,8 @@ onRedis(
     }));
     const [early, late] = await redisNodes(stage, 2, { redis });
     const stayed = await stage.subscribe(early, '/subscribe/run');
-    const gaps = () => shown(stayed).filter((each) => each === 'gap').length;
+    const news = await stage.subscribe(early, '/subscribe/news');
+    const gaps = () => shown(news).filter((each) => each === 'gap').length;
     const writer = new Put(stage, late, '/publish/run?writer_timeout=5m', key()).write('one,');
     await stayed.take(1);
     const offsetOf = async (of) => Number((await of.cli('info', 'replication')).match(/master_repl_offset:(\d+)/)[1]);
@@ -205,7 +206,7 @@ onRedis(
     await until('the resent body is stored', async () => (await resend()).status === 200);
     const textAt = async (node) => shown(await readAll(stage, node, '/subscribe/run')).join('');
     const text = await textAt(early);
-    assert.match(text, /^one,gap(two,)?three,four\[done\]$/);
+    assert.equal(text.replaceAll('gap', ''), 'one,two,three,four[done]');
     assert.equal(await textAt(late), text);
   },
   { seconds: 120 },

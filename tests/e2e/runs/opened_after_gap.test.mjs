@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { hasGap, startWithCutOff } from '../../harness/cut_off.mjs';
 import { call } from '../../harness/http.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
-import { put, shown, stop } from '../../harness/runs.mjs';
+import { Put, put, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { selectTransports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
@@ -13,10 +13,10 @@ async function append(node, body, channel = 'run') {
 }
 
 /** Opens a reader, completes the run, and expects a gap for the missing chunk. */
-async function expectGapAt(stage, node) {
+async function expectGapAt(stage, node, end = () => stop(node, 'run', 'true')) {
   const reader = await stage.subscribe(node, '/subscribe/run');
   await append(node, 'third');
-  await stop(node, 'run', 'true');
+  await end();
   await reader.end();
   assert.deepEqual(shown(reader).slice(-3), ['gap', 'third', '[done]']);
 }
@@ -29,7 +29,8 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
       storage,
     } = await startWithCutOff(stage, transport, { retain: '16MiB' });
     const stayed = await stage.subscribe(behind, '/subscribe/run');
-    await put(current, '/publish/run?end=false&writer_timeout=5m', 'first');
+    // Without a connected writer, the eviction would end the run.
+    const writer = new Put(stage, current, '/publish/run?writer_timeout=10m').write('first');
     await stayed.take(1);
     proxy.cut();
     await append(current, 'second');
@@ -37,7 +38,7 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
     await storage.evictedTo?.('16MiB');
     proxy.restore();
     await until('the gap for all channels', () => hasGap(stayed), 30_000);
-    await expectGapAt(stage, behind);
+    await expectGapAt(stage, behind, () => writer.end());
   };
   const { skip } = transport;
   scenario(`${transport.name}: the reader receives a gap if the log evicted the chunk`, play, { seconds: 90, skip });

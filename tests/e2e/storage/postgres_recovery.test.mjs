@@ -7,7 +7,7 @@ import { contentOf, durable, expect, offsetOf, producer } from '../../harness/du
 import { publish } from '../../harness/http.mjs';
 import { untilSql } from '../../harness/postgres_log.mjs';
 import { PostgresServer } from '../../harness/postgres_server.mjs';
-import { shown } from '../../harness/runs.mjs';
+import { key, put, readAll, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { warns } from '../../harness/told.mjs';
 import { transports } from '../../harness/transports.mjs';
@@ -57,10 +57,16 @@ const recoveries = {
   },
 };
 
+/** Stores holes without their survivor, as the functions of version 0.4.0 do. */
+const withUnboundedHoles = `
+  CREATE FUNCTION omit_body() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.body = NULL; RETURN NEW; END $$;
+  CREATE TRIGGER omit_body BEFORE INSERT ON sse_log FOR EACH ROW WHEN (NEW.kind = 5) EXECUTE FUNCTION omit_body()`;
+
 /** A failover loses the `b` of the Durable Stream `ab`. The node `stale` still has it in memory, unlike `fresh`. */
 async function loseAppend(stage) {
   const { nodes, storage } = await startCluster(stage, postgres, { ...pooled, size: 2, config: durable() });
   const [stale, fresh] = nodes;
+  await storage.server.sql(withUnboundedHoles);
   await expect(201, stale, 'PUT', 's', 'a');
   const recover = await recoveries['a promotion'](stage, storage);
   await expect(200, stale, 'POST', 's', 'b', producer('p', 0));
@@ -123,6 +129,37 @@ describe('recovery', { concurrency: 2 }, () => {
   test('the offset of a lost Durable Streams append gets 410 at a node that never had it', async (stage) => {
     const { fresh, lostOffset } = await loseAppend(stage);
     await expect(410, fresh, 'GET', `s?offset=${lostOffset}`);
+  });
+
+  test('a hole without a survivor causes a gap in an open run, and the log says what to do', async (stage) => {
+    const { nodes, server } = await startCluster(stage, postgres, { size: 1 });
+    const [node] = nodes;
+    await server.sql(withUnboundedHoles);
+    await put(node, '/publish/run?end=pause&writer_timeout=5m', 'a', key());
+    await server.kill();
+    await server.start();
+    await acceptsEvents(node);
+    await put(node, '/publish/run', 'ab', key());
+    assert.deepEqual(shown(await readAll(stage, node, '/subscribe/run')), ['a', 'gap', 'b', '[done]']);
+    await node.logged(/sql --log/);
+  });
+
+  test('events that a partitioned primary accepts after a promotion cause another gap', async (stage) => {
+    const cluster = await startCluster(stage, postgres, { ...pooled, size: 1 });
+    const { storage } = cluster;
+    const [partitioned] = cluster.nodes;
+    const replica = await storage.server.replica(stage);
+    await replica.catchUpWith(storage.server);
+    await replica.promote();
+    const other = await cluster.addNode({ options: storage.optionsVia(replica.port) });
+    const reader = await stage.subscribe(other, '/subscribe/c');
+    await send(other, 1);
+    await send(partitioned, 2);
+
+    await switchTo(storage, replica);
+    await acceptsEvents(partitioned);
+    await send(partitioned, 3);
+    await assertReceives(reader, [1, 'gap', 3]);
   });
 
   test('a node warns about lost values even if another node has already saved newer ones', async (stage) => {

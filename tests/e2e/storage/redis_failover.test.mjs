@@ -67,7 +67,7 @@ scenario(
   { seconds: 60 },
 );
 
-scenario('what a node has no more of the old master is told, too', async (stage) => {
+scenario('a reader of the log receives one gap for the events that only the old master had', async (stage) => {
   const { first, second, link, redis } = await pair(stage);
   const [node] = await redisNodes(stage, 1, { redis, history: { max_events: 2 } });
   const ids = await publishAll(node, '/publish/c', [1, 2]);
@@ -77,7 +77,7 @@ scenario('what a node has no more of the old master is told, too', async (stage)
   await first.kill();
   await second.cli('replicaof', 'no', 'one');
   await publish(node, '/publish/c', { data: 3 });
-  assert.equal(await missed(stage, node, ids[0], '3'), '2 gap "kept" gap 3');
+  assert.equal(await missed(stage, node, ids[0], '3'), '2 gap 3');
 });
 
 scenario(

@@ -87,8 +87,10 @@ end
 try(function()
   if took_over and signed_tag == state.tag then
     -- The old master's last events are unknown. No version knows the event kind `hole`, so readers receive a gap.
+    -- The hole names the last event that survived, unless a slot migration may have lost earlier ones.
+    local hole = tonumber(ARGV[14] or '') and {'hole', ''} or {'hole', '', 'body', 'survivor:' .. digits(last)}
     skip('-', 10000000)  -- also covers numbers that the old master assigned after a restart
-    add(now(), {'hole', ''}, 1, 2)
+    add(now(), hole, 1, #hole)
     change('last', digits(last), 'bytes', digits(bytes))
   elseif state.run ~= run then
     local is_empty = tonumber(state.oldest or 0) == last + 1

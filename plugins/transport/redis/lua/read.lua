@@ -5,7 +5,8 @@
 ---
 --- Returns the two ends of the range that was read, the newest evicted number, the number up to which a failover has
 --- lost events, the items, and the deleted channels in them with the numbers of their deletions. An item is three
---- values: the last number, the count of a batch or 0 for one record, and the bytes.
+--- values: the last number, the count of a batch or 0 for one record, and the bytes. For a hole with a body, they are
+--- its number, -1 and that body.
 ---
 --#include lib/lease.lua
 --#include lib/head.lua
@@ -36,7 +37,7 @@ local function scan()
   if backward then batch = batchUpTo(upto) else batch = batchFrom(after + 1) end
   while batch and batch.last > after and batch.first <= upto do
     local text, count = redis.call('GET', batch.key) or '', batch.last - batch.first + 1
-    addItem(batch.last, count, text)
+    if batch.hole then addItem(batch.last, -1, batch.hole) else addItem(batch.last, count, text) end
     -- A missing batch also counts as work, because the node creates an EventKind::Hole for each of its events.
     work = work + math.max(#text, 16 * count) + channelWork
     if work >= allowance then return stopAt(batch.first, batch.last) end
@@ -49,7 +50,9 @@ local function readListed()
   for i = 7, #ARGV do
     local number = tonumber(ARGV[i])
     local batch = number <= upto and batchOf(number)
-    if batch then
+    if batch and batch.hole then
+      addItem(number, -1, batch.hole)
+    elseif batch then
       local offset, size = extentOf(batch, number)
       if only_small and work + (size or 0) > 65536 then return false end
       local record = offset and bytesAt(batch.key, offset, size)

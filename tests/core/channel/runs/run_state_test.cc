@@ -327,7 +327,7 @@ TEST_CASE("a node that begins to read a log inside a run validates no mark until
   auto& runs = node.book.journal.runs();
   CHECK((!node.run().begun() && runs.takeSkipped() == std::vector<std::string>{"run"}));
   RecoveredState found;
-  found.run_state.addFromLog(parseMark(begin->idempotency()), {begin, 2, {kFar, 1}}, false, 1);
+  found.run_state.addFromLog(parseMark(begin->idempotency()), {begin, 2, {kFar, 1}}, {}, 1);
   runs.recover("run", found, node.book.now);
   CHECK((node.run().whole && !runs.isSkipped("run")));
 }

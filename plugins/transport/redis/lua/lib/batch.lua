@@ -3,11 +3,12 @@
 if state.tag ~= tag or not boundary then return redis.error_reply('OTHERLOG expected ' .. (state.tag or 'none')) end
 
 -- Returns the first and last event number and the key of the batch that a stream entry refers to. An entry of the kind
--- `hole`, which marks a failover, is treated as a batch whose string is missing, because both mean a gap.
+-- `hole`, which marks a failover, is treated as a batch whose string is missing, because both mean a gap. Its
+-- body, which names the last surviving event, is returned as `hole`.
 local function describe(entry)
   if not entry then return nil end
   local first = firstNumber(entry)
-  return {first = first, last = parts(entry[1]), key = batchKey(first)}
+  return {first = first, last = parts(entry[1]), key = batchKey(first), hole = entry[2][1] == 'hole' and entry[2][4]}
 end
 
 local function batchFrom(number) return describe(redis.call('XRANGE', log, digits(number), '+', 'COUNT', '1')[1]) end
