@@ -156,7 +156,6 @@ const table = {
     ['nodes disagree', values([['new'], ['old']]), {}, 'nodes differ'],
     ['a node serves no values', values([[undefined]]), {}, 'unreadable'],
     ['a page keeps a lost value', values([['old', 'new']]), loss(18, 22, true), 'page differs'],
-    ['it does so on the released node', values([['old', 'new']]), { ...released, ...loss(18, 22, true) }],
     ['a map is wrong', values([['new']], { comparisons: [{ differences: ['v'] }] }), {}, 'wrong at current'],
   ],
   'bulk values': [
@@ -276,9 +275,6 @@ const table = {
   latency: [
     ['the probe arrives', { probes: [{ node: 'n1', delayMs: 0 }] }, {}],
     ['it does not arrive', { probes: [{ node: 'n1' }] }, {}, 'stalled'],
-    ['it does not arrive after a lost tail', { probes: [{ node: 'n1' }] }, fault('loseTail', 5, 9), 'stalled'],
-    ['it does not arrive at the released node', { probes: [{ node: 'n1' }] }, released, 'stalled'],
-    ['both apply', { probes: [{ node: 'n1' }] }, { ...released, ...fault('loseTail', 5, 9) }],
   ],
   lag: [
     ['a node has caught up', { delays: { n1: { lag_ms: 3, queued_reads: 0 } } }, {}],
@@ -323,6 +319,15 @@ test('a run does not pass if most of its operations are excused', () => {
   assert.equal(checkCoverage(coverageWith(failedWait(0, 45))).length, 0);
   assert.equal(checkCoverage(coverageWith(failedWait(0, 105))).length, 1);
   assert.equal(checkCoverage({ runs: { total: 0, checked: 0 } }).length, 1);
+});
+
+test('a seed with a released node loses no stored data', () => {
+  const plans = transports.flatMap((name) => Array.from({ length: 100 }, (_, seed) => planOf(name, seed, true)));
+  const kinds = new Set(plans.flatMap((plan) => (plan.released ? plan.groups.flat() : [])).map(({ kind }) => kind));
+  for (const kind of ['killStorage', 'switchover']) assert.ok(kinds.has(kind), kind);
+  for (const kind of ['restore', 'loseTail', 'powerFailure', 'failover', 'returningMaster', 'killMaster']) {
+    assert.ok(!kinds.has(kind), kind);
+  }
 });
 
 test('a seed always has the same faults, and other seeds have others', () => {

@@ -8,7 +8,7 @@ import { missing as noProxy } from '../fronts.mjs';
 import { missing as noPostgres } from '../postgres_server.mjs';
 import { root } from '../process.mjs';
 import { pythonFor } from '../python.mjs';
-import { release } from './schedule.mjs';
+import { releaseBuild } from './schedule.mjs';
 
 /**
  * Private networks, mounts and process IDs let runs use the same addresses and keep their files in memory. Nothing of a
@@ -53,7 +53,7 @@ export async function launch(plan, deadlineMs = 60_000) {
   const natsServer = plan.transport === 'nats' ? findNats().program : undefined;
   const folder = join(root, 'build/logs/chaos', plan.name.replaceAll(':', '-'));
   rmSync(folder, { recursive: true, force: true });
-  const build = plan.released && release.build;
+  const build = plan.released && releaseBuild();
   const releaseOptions = build && { program: build.program, env: { PLUGINS_PATH: build.pluginFolder } };
   const job = JSON.stringify({ plan, folder, python, releaseOptions, deadlineMs });
   // Optimizing compilers and helper threads cost more CPU time than they save in so short a run.

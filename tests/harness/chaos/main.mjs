@@ -17,6 +17,9 @@ Runs fresh seeds, or replays each NAME: a seed as it was printed, such as redis:
   --transport NAME  only this transport; can be repeated
   --jobs N          concurrent runs (default: 5 per core)
   --deadline N      seconds that a cluster may take to converge; longer on a busy machine (default: 60)
+  --keep            also keep the logs and histories of runs that pass
+
+SSE_CHAOS_RELEASE names the folder of an unpacked build to use as the earlier release.
 
 Fixed scenarios: ${scenarios.map(({ name }) => name).join(' ')}`;
 
@@ -28,6 +31,7 @@ function exitWith(message) {
 function parseCommandLine() {
   const defaults = { seeds: 5, released: 0, jobs: 5 * availableParallelism(), deadline: 60 };
   const options = { transport: { type: 'string', multiple: true, default: transports }, defaults: { type: 'boolean' } };
+  options.keep = { type: 'boolean' };
   for (const name of Object.keys(defaults)) options[name] = { type: 'string', default: String(defaults[name]) };
   try {
     const { values, positionals } = parseArgs({ options, allowPositionals: true });
@@ -75,7 +79,7 @@ let cpuSeconds = 0;
 async function work(queue) {
   while (queue.length > 0) {
     const plan = queue.shift();
-    const result = await launch(plan, 1000 * options.deadline);
+    const result = await launch({ ...plan, keepsLogs: options.keep }, 1000 * options.deadline);
     const verdict = result.findings.length === 0 ? 'ok    ' : 'FAILED';
     cpuSeconds += result.cpuSeconds ?? 0;
     const times = `${Math.round(result.seconds ?? 0)} s, ${result.cpuSeconds ?? 0} s CPU`;

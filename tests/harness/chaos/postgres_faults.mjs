@@ -5,7 +5,7 @@ import { fill } from '../disk.mjs';
 import { pause } from '../wait.mjs';
 import { respawn, terminateAll } from './processes.mjs';
 import { backUp, inTurn, replaceFiles } from './storage_faults.mjs';
-import { now } from './world.mjs';
+import { eventually, now } from './world.mjs';
 
 function addLoss(world, from, { suspected = false } = {}) {
   world.timeline.losses.push({ from, until: now(), silent: false, suspected });
@@ -78,6 +78,20 @@ async function failover(world, { ms }) {
   return from;
 }
 
+/** The primary shuts down, which sends all its commits to the replica. That is promoted after `ms`. */
+async function switchover(world, { ms }) {
+  const [primary, replica] = [world.server, world.lab.standby];
+  await replica.follow(primary);
+  const isStreaming = async () => (await primary.sql('SELECT state FROM pg_stat_replication')) === 'streaming';
+  await eventually('the replica is streaming', isStreaming);
+  const from = now();
+  await primary.stop();
+  await pause(ms);
+  await replica.promote();
+  await swapPrimary(world);
+  addLoss(world, from, { suspected: true });
+}
+
 /** After a failover, the new primary dies together with the nodes, and the old primary starts again. */
 async function returningMaster(world, { ms }) {
   const from = await failover(world, { ms: 0 });
@@ -95,6 +109,7 @@ const faults = {
   fullStorage,
   powerFailure: revertAfter('SIGKILL'),
   restore: revertAfter('SIGTERM'),
+  switchover,
   failover,
   returningMaster,
   deleteSavedValues: ({ server }) => server.sql('DELETE FROM sse_log_values'),

@@ -107,7 +107,7 @@ function cpuSeconds() {
 /** Exiting is the cleanup: the kernel ends all processes, networks and mounts of the namespaces. */
 function finish(violations) {
   const findings = [...crashes(), ...violations];
-  if (findings.length > 0) saveEvidence(findings);
+  if (findings.length > 0 || plan.keepsLogs) saveEvidence(findings);
   const result = {
     findings,
     coverage: orderCoverage(features, world),

@@ -1,6 +1,8 @@
 // Turns a seed into a plan: which cluster to start, and which faults to inject.
+import { resolve } from 'node:path';
 import { pick, randomOf } from '../chaos.mjs';
 import { firstWithValues, selectedReleases } from '../released.mjs';
+import { Build } from '../released_features.mjs';
 
 /**
  * @typedef {object} Fault
@@ -28,12 +30,16 @@ import { firstWithValues, selectedReleases } from '../released.mjs';
  * @property {boolean} [gossip] Whether relay nodes discover each other with gossip instead of a list of hosts.
  * @property {object} [config] Added to the configuration of the nodes.
  * @property {boolean} [evicts] Whether `config` lets events be evicted during the run.
+ * @property {boolean} [keepsLogs] Whether the logs and the history are saved even if the run passes.
  */
 
 export const transports = ['relay', 'disk', 'redis', 'nats', 'redis-cluster', 'redis-batch', 'postgres'];
 
-/** The release in mixed clusters: the latest one or, with SSE_RELEASES=all, 0.2.0. */
-export const release = selectedReleases.find((one) => one.supports('values'));
+const folder = process.env.SSE_CHAOS_RELEASE;
+const unpacked = folder && new Build(resolve(folder, 'bin/sse-cluster'), resolve(folder, 'lib/sse-cluster/plugins'));
+/** The release in mixed clusters: SSE_CHAOS_RELEASE, the latest one or, with SSE_RELEASES=all, 0.2.0. */
+const release = unpacked || selectedReleases.find((one) => one.supports('values'));
+export const releaseBuild = () => unpacked || release.build;
 export const isReleaseOld = firstWithValues(release);
 
 /** The timeouts are 2, 3, 5, 10, 15 and 20 seconds. Short faults are more frequent, to keep runs short. */
@@ -46,17 +52,21 @@ const ofRedisCluster = ['migrateSlot', 'migrateSlot', 'cancelMigration', 'planne
 const kindsByTransport = {
   relay: ofCluster,
   disk: [...ofNode, 'kill', 'fullStorage', 'restore'],
-  redis: [...ofCluster, ...ofServer, 'failover', 'returningMaster', 'deleteSavedValues'],
+  redis: [...ofCluster, ...ofServer, 'switchover', 'failover', 'returningMaster', 'deleteSavedValues'],
   nats: [...ofCluster, ...ofServer],
   postgres: [...ofCluster, ...ofServer, 'killStorage', 'restartStorage', 'returningMaster', 'deleteSavedValues'],
-  'redis-batch': [...ofCluster, ...ofServer, 'failover', 'failover', 'failover', 'returningMaster'],
+  'redis-batch': [...ofCluster, ...ofServer, 'switchover', 'switchover', 'failover', 'failover', 'failover', 'returningMaster'],
   'redis-cluster': [...ofCluster, 'killAll', ...ofRedisCluster, ...ofRedisCluster, ...ofRedisCluster],
 };
 
+const losingWrites = ['restore', 'loseTail', 'powerFailure', 'failover', 'returningMaster'];
 /** These need a healthy cluster to begin with, so they come first in their pair, and the other fault follows them. */
-const procedures = ['rollingUpgrade', 'restore', 'loseTail', 'powerFailure', 'failover', 'returningMaster'];
-/** These would only show known bugs of 0.2.0: it stalls after a restore, and copies values per reader. */
-const notWithRelease = isReleaseOld ? ['restore', 'stuckReaders'] : [];
+const procedures = ['rollingUpgrade', 'switchover', ...losingWrites];
+/**
+ * A released node keeps the events that the storage has lost, while newer nodes drop them, so a mixed cluster must lose
+ * no stored data. In addition, 0.2.0 copies values for each stuck reader.
+ */
+const notWithRelease = [...losingWrites, 'killMaster', 'deleteSavedValues', ...(isReleaseOld ? ['stuckReaders'] : [])];
 
 /** So little history that readers and peers often need events that a node no longer has in memory. */
 export const smallHistory = { history: { max_events: 2 }, limits: { channels: 100, connections: 1000 } };
@@ -96,8 +106,9 @@ export function planOf(transport, seed, released = false) {
   if (rebalances && !history.evicts) groups.unshift([{ kind: 'awaitMoves' }]);
   const plan = { name, transport, seed, released, groups, waitsForPeers, kafka, rebalances, ...history };
   if (transport === 'postgres') {
-    // Every seed has a promotion. It comes last, because the checks accept more gaps after the first loss.
-    groups.push([{ kind: 'failover', ms: pick(random, [300, 1500, 4000]) }]);
+    // Every seed has a promotion. A node that restarts afterward knows only the log, and must agree with the others.
+    const kind = random() < 0.4 || released ? 'switchover' : 'failover';
+    groups.push([{ kind, ms: pick(random, [300, 1500, 4000]) }], [{ kind: 'stop', node: 0, ms: 300 }]);
     return { ...plan, pooled: random() < 0.7 };
   }
   if (transport === 'redis-batch') {

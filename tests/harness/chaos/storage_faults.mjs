@@ -4,13 +4,14 @@ import { join } from 'node:path';
 import { misfortunes } from '../chaos.mjs';
 import { fill, folder, sql } from '../disk.mjs';
 import { ndjson, text } from '../http.mjs';
+import { infoField } from '../redis_cluster.mjs';
 import { pause } from '../wait.mjs';
 import { publishBulk } from './features/bulk_values.mjs';
 import { exclusively, respawn, terminate, terminateAll } from './processes.mjs';
 import { eventually, now, request } from './world.mjs';
 
 const storeOf = (world) => world.server?.store ?? world.lab.data;
-const addLoss = (world, from, silent) => world.timeline.losses.push({ from, until: now(), silent });
+const addLoss = (world, from, details) => world.timeline.losses.push({ from, until: now(), ...details });
 
 export function replaceFiles(store, copy) {
   for (const name of readdirSync(store)) rmSync(join(store, name), { recursive: true });
@@ -50,7 +51,7 @@ async function restore(world, { ms }) {
   replaceFiles(storeOf(world), copy);
   await world.server?.start();
   await setNewEpoch[world.transport](world);
-  addLoss(world, from, false);
+  addLoss(world, from);
   world.nodes.forEach(respawn);
 }
 
@@ -75,7 +76,7 @@ const loseTail =
     await Promise.all([world.server.kill(), nodesDie && terminateAll(world, 'SIGKILL')]);
     replaceFiles(storeOf(world), copy);
     await world.server.start();
-    addLoss(world, from, nodesDie);
+    addLoss(world, from, { silent: nodesDie });
     if (nodesDie) world.nodes.forEach(respawn);
   };
 
@@ -83,8 +84,8 @@ function swapMaster({ lab }) {
   [lab.servers[0], lab.standby] = [lab.standby, lab.servers[0]];
 }
 
-/** The Redis master dies, and a replica that lacks the last `ms` takes over. Returns when the loss began. */
-async function failover(world, { ms }) {
+/** Starts the standby as a replica of the Redis master, and returns both. */
+async function startReplica(world) {
   const [master, replica] = [world.server, world.lab.standby];
   const { args } = replica;
   replaceFiles(replica.store);
@@ -94,6 +95,26 @@ async function failover(world, { ms }) {
   replica.args = args;
   const isSynced = async () => /aof_rewrite_in_progress:0[^]*master_link_status:up/.test(await replica.cli('INFO'));
   await eventually('the replica has the data', isSynced);
+  return [master, replica];
+}
+
+/** The master stops writing, and dies when its replica has everything. Nodes cannot verify that, unlike in `FAILOVER`. */
+async function switchover(world, { ms }) {
+  const [master, replica] = await startReplica(world);
+  const from = now();
+  await master.cli('CLIENT', 'PAUSE', '600000', 'WRITE');
+  const offsetOf = async (server) => Number(await infoField(server, 'master_repl_offset'));
+  await eventually('the replica has caught up', async () => (await offsetOf(replica)) >= (await offsetOf(master)));
+  await master.kill();
+  await pause(ms);
+  await replica.cli('REPLICAOF', 'NO', 'ONE');
+  swapMaster(world);
+  addLoss(world, from, { suspected: true });
+}
+
+/** The Redis master dies, and a replica that lacks the last `ms` takes over. Returns when the loss began. */
+async function failover(world, { ms }) {
+  const [master, replica] = await startReplica(world);
   const from = now();
   await master.cli('SET', 'chaos', String(from));
   await eventually('the replica has caught up', async () => (await replica.cli('GET', 'chaos')) === String(from));
@@ -103,7 +124,7 @@ async function failover(world, { ms }) {
   master.on.findAgain(replica.on);
   await replica.cli('REPLICAOF', 'NO', 'ONE');
   swapMaster(world);
-  addLoss(world, from, false);
+  addLoss(world, from);
   return from;
 }
 
@@ -114,7 +135,7 @@ async function returningMaster(world, { ms }) {
   await Promise.all([world.server.kill(), terminateAll(world, 'SIGKILL')]);
   swapMaster(world);
   await world.server.start();
-  addLoss(world, from, true);
+  addLoss(world, from, { silent: true });
   world.nodes.forEach(respawn);
 }
 
@@ -198,6 +219,7 @@ const faults = {
   valuesFillRedis,
   loseTail: loseTail(false),
   powerFailure: loseTail(true),
+  switchover,
   failover,
   returningMaster,
   restore,

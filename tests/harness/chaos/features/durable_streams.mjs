@@ -1,6 +1,6 @@
 // A Durable Stream: it has each acknowledged append once, and a reader that follows offsets has the same content.
 import { text } from '../../http.mjs';
-import { isOldRelease, mayBeLost } from '../excuses.mjs';
+import { mayBeLost } from '../excuses.mjs';
 import { eventually, now, request } from '../world.mjs';
 
 const path = '/v1/stream/chaos';
@@ -45,9 +45,7 @@ export const durableStreams = {
     await eventually('the Durable Stream exists', async () => [200, 201].includes((await create()).status));
     const producer = { epoch: 0, seq: 0 };
     world.every(800, () => append(world, history, producer), 1);
-    // A 0.2.0 node accepts an offset that the storage has lost, so the reader uses it only if there is no other.
-    const readable = world.nodes.filter(({ name }, i) => i === 0 || !isOldRelease(world.timeline, name));
-    world.every(800, () => catchUp(world, world.pick(readable), history.follower), 1);
+    world.every(800, () => catchUp(world, world.pick(world.nodes), history.follower), 1);
     return history;
   },
 

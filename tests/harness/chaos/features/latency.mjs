@@ -1,7 +1,6 @@
 // A cluster that reports that it is ready delivers at once. The other checks would wait for a stalled node.
 import { stretched } from '../../wait.mjs';
 import { HttpPublisher, HttpStream } from '../clients.mjs';
-import { isOldRelease } from '../excuses.mjs';
 import { eventually, now } from '../world.mjs';
 
 const limitMs = 10_000;
@@ -29,11 +28,8 @@ export const latency = {
     for (const stream of streams) stream.close();
   },
 
-  *check(history, timeline) {
-    // A lost tail starts a new epoch, like a restore. A 0.2.0 node then waits five seconds for each stored run.
-    const hasNewEpoch = timeline.faults.some(({ kind }) => kind === 'loseTail');
+  *check(history) {
     for (const { node } of history.probes.filter(({ delayMs }) => delayMs === undefined)) {
-      if (hasNewEpoch && isOldRelease(timeline, node)) continue;
       yield ['stalled', `${node} did not deliver a new event within ${history.limitMs} ms`];
     }
   },

@@ -102,17 +102,13 @@ function* checkNodes({ writes, nodes }, timeline) {
   }
 }
 
-function* checkReaders({ nodes, comparisons }, timeline) {
-  // A 0.2.0 node resumes a reader from a position that the storage has lost, without a reset.
-  const trustsLostPosition = (node, at) => isOldRelease(timeline, node, at) && timeline.losses.some((l) => l.silent);
+function* checkReaders({ nodes, comparisons }) {
   for (const { name, values, page } of nodes) {
     const [difference] = values ? differences(page, values) : [];
-    if (difference && !trustsLostPosition(name)) yield ['page differs', `on the page of ${name}, ${difference}`];
+    if (difference) yield ['page differs', `on the page of ${name}, ${difference}`];
   }
-  // The HTTP reader may have visited a 0.2.0 node, and takes the wrong map to the others.
   for (const { node, at, differences: found } of comparisons) {
-    if (found.length === 0 || trustsLostPosition(timeline.released?.node, at)) continue;
-    yield ['wrong at current', `for the HTTP reader on ${node} at ${at} ms, ${found[0]}`];
+    if (found.length > 0) yield ['wrong at current', `for the HTTP reader on ${node} at ${at} ms, ${found[0]}`];
   }
 }
 
@@ -147,6 +143,6 @@ export const values = {
     const last = history.writes.at(-1);
     if (!last.acknowledged) yield ['rejected after recovery', `${last.channel}: ${last.error}`];
     yield* checkNodes(history, timeline);
-    yield* checkReaders(history, timeline);
+    yield* checkReaders(history);
   },
 };
