@@ -4,6 +4,23 @@ import { legacyToken } from './mercure.mjs';
 import { bearer } from './tokens.mjs';
 import { until } from './wait.mjs';
 
+/** In a page: keeps the names of those who are in the room, as the hub's list and updates tell them. */
+export function watchRoom(hubPath) {
+  const members = new Map();
+  const note = ({ subscriber, active, payload }) => {
+    if (active) members.set(subscriber, payload);
+    else members.delete(subscriber);
+    globalThis.names = [...members.values()].toSorted().join();
+  };
+  const query = new URLSearchParams({ match: 'room', match_urlpattern: `${hubPath}/subscriptions/exact/room/:id` });
+  const events = new EventSource(`${hubPath}?${query}`);
+  events.addEventListener('mercure', ({ data }) => note(JSON.parse(data)));
+  events.onopen = async () => {
+    const list = await fetch(`${hubPath}/subscriptions/exact/room`);
+    (await list.json()).subscriptions.forEach(note);
+  };
+}
+
 /**
  * Delays the page's requests for a subscription list until every node has at least `count` entries in that list.
  * Nodes wait at most 200 ms for each other's lists, and a browser on the same machine can stall a node for longer.

@@ -6,7 +6,7 @@ import { after } from 'node:test';
 import { join } from 'node:path';
 import { browsers, usesBrowser } from '../../harness/clients.mjs';
 import { balancer, hub, hubConfig, hubNodes, legacyToken, post, signed } from '../../harness/mercure.mjs';
-import { delayListsUntilReplicated } from '../../harness/mercure_pages.mjs';
+import { delayListsUntilReplicated, watchRoom } from '../../harness/mercure_pages.mjs';
 import { root } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
@@ -61,23 +61,6 @@ for (const name of ['chromium', 'firefox'].filter(usesBrowser)) {
     },
     { seconds: 60 },
   );
-}
-
-/** In a page: keeps the names of those who are in the room, as the hub's list and updates tell them. */
-function watchRoom(hubPath) {
-  const members = new Map();
-  const note = ({ subscriber, active, payload }) => {
-    if (active) members.set(subscriber, payload);
-    else members.delete(subscriber);
-    globalThis.names = [...members.values()].toSorted().join();
-  };
-  const query = new URLSearchParams({ match: 'room', match_urlpattern: `${hubPath}/subscriptions/exact/room/:id` });
-  const events = new EventSource(`${hubPath}?${query}`);
-  events.addEventListener('mercure', ({ data }) => note(JSON.parse(data)));
-  events.onopen = async () => {
-    const list = await fetch(`${hubPath}/subscriptions/exact/room`);
-    (await list.json()).subscriptions.forEach(note);
-  };
 }
 
 scenario(
