@@ -1,5 +1,6 @@
 // What docs/proxies.md promises of each proxy, by its own configuration.
 import assert from 'node:assert/strict';
+import { Client } from '../../clients/js/src/server/index.mjs';
 import { LoadPublisher, lostOf } from './checker.mjs';
 import { documented } from './documented.mjs';
 import { missing } from './fronts.mjs';
@@ -81,6 +82,28 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
       // Traefik closes the connection right after the response, so another write could fail before that is read.
       const { status, ended } = await writer.answer();
       assert.deepEqual({ status, ended }, { status: 409, ended: 'stopped' });
+    },
+    options,
+  );
+
+  scenario(
+    `a busy SDK writer behind ${name} ends as stopped`,
+    async (stage) => {
+      const node = await stage.node();
+      const front = await documented(stage, name, [node]);
+      const client = new Client(`http://127.0.0.1:${front.plain.port}`);
+      async function* endless() {
+        for (; ; await pause(1)) yield 'more';
+      }
+      async function writeAndStop(channel) {
+        const reader = await stage.subscribe(node, `/subscribe/${channel}`);
+        await Promise.all([
+          assert.rejects(client.write(channel, endless), { name: 'Stopped' }),
+          reader.next().then(() => stop(node, channel)),
+        ]);
+      }
+      // Only some writers lose the race between their next chunk and the response.
+      await Promise.all(Array.from({ length: 40 }, (_, n) => writeAndStop(`c${n}`)));
     },
     options,
   );
