@@ -78,16 +78,9 @@ const ofNodes = [kill(itsNode, 300), ...[cut(itsNode, 1500), freeze(itsNode, 120
 
 const ofLogs = [...ofNodes, kill(server(0), 300)];
 
-/** PostgreSQL reports a gap after any crash, so it is restarted cleanly. The chaos test crashes it. */
-async function restartPostgres({ servers: [primary] }) {
-  await primary.stop();
-  await primary.start();
-}
-
 const ofSingleNode = [kill(node(0), 300), moving(freeze(node(0), 1200)), kill(node(0), 300)];
 
-function faultsFor({ plugin, hasServer, clustered }) {
-  if (plugin === 'postgres') return [...ofNodes, restartPostgres];
+function faultsFor({ hasServer, clustered }) {
   if (hasServer) return ofLogs;
   return clustered ? ofNodes : ofSingleNode;
 }
