@@ -6,7 +6,7 @@ import { requestTo } from '../http.mjs';
 import { Program, root } from '../process.mjs';
 import { parseBlock } from '../stream.mjs';
 import { pause } from '../wait.mjs';
-import { request } from './world.mjs';
+import { now, request } from './world.mjs';
 
 /** Shorter than the longest faults, so that some calls fail and leave their outcome unknown. */
 const retrySeconds = 15;
@@ -130,7 +130,7 @@ export class HttpPublisher {
   }
 }
 
-/** An `HttpPublisher` that waits briefly for the relay's peers, as the SDKs do. */
+/** An `HttpPublisher` that requests the brief wait for the relay's peers, as the SDKs do. */
 export class BriefHttpPublisher extends HttpPublisher {
   publish(channel, text) {
     return this.send('POST', `/publish/${channel}?wait=brief`, text);
@@ -141,6 +141,8 @@ export class BriefHttpPublisher extends HttpPublisher {
 export class HttpStream {
   /** How often a connection has reached another node than the previous one. */
   nodeChanges = 0;
+  /** When each response began. */
+  connections = [];
   #upstream;
   #request;
   #closed = false;
@@ -170,6 +172,7 @@ export class HttpStream {
     current.on('timeout', () => current.destroy()).on('error', () => {});
     current.on('close', () => pause(400).then(() => this.#connect()));
     current.on('response', (response) => {
+      this.connections.push(now());
       const upstream = response.headers['x-upstream']?.split(', ').at(-1) ?? node;
       if (this.#upstream && upstream !== this.#upstream) this.nodeChanges += 1;
       this.#upstream = upstream;

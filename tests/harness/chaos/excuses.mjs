@@ -28,6 +28,29 @@ export const mayBeLostSilently = (timeline, operation) =>
   timeline.losses.some((loss) => loss.silent && overlaps(operation, loss));
 
 /**
+ * The real and suspected losses that nodes may have noticed during `operation`.
+ * @param {Timeline} timeline
+ * @param {Operation} operation
+ */
+export const lossesDuring = ({ losses }, operation) =>
+  losses.filter(({ from, recoveredAt }) => overlaps(operation, { from, until: recoveredAt }));
+
+/**
+ * Whether the log may have got a new epoch between a write at `began` and a read at `ended`, by default at the end.
+ * @param {Timeline} timeline
+ * @param {Operation} period
+ */
+export const spansNewEpoch = (timeline, period) =>
+  timeline.transport !== 'relay' && lossesDuring(timeline, period).some(({ holes }) => !holes);
+
+/**
+ * Whether `loss` may interrupt what can verify its own continuity: a run's body or a Durable Stream. A released node
+ * treats a suspected loss like a real one.
+ * @param {Timeline} timeline
+ */
+export const mayInterrupt = ({ released }, loss) => !loss.suspected || Boolean(released);
+
+/**
  * Whether `operation` overlapped a fault for which `matches` is true.
  * @param {Timeline} timeline
  * @param {Operation} operation
@@ -52,14 +75,36 @@ export const isOldRelease = (timeline, node, at) => isReleased(timeline, node, a
 export const isCrashOrPartition = ({ kind }) =>
   ['kill', 'killAll', 'pause', 'partition', 'disconnect', 'slowRollingUpgrade'].includes(kind);
 
+/** Whether `fault` can make relay nodes disagree. Next to a released node, any fault can. */
+export const isRelayFailure = ({ released }, fault) => Boolean(released) || isCrashOrPartition(fault);
+
+/** Whether a fault makes its node unresponsive to its peers, without ending it. */
+export const isHang = ({ kind }) => ['pause', 'partition', 'disconnect'].includes(kind);
+
+/** After a timeout, a node does not wait for that peer until it has caught up. A healthy peer needs less than this. */
+export const overdueMs = 3000;
+
 /**
- * Whether relay nodes may have disagreed during `operation`. Next to a released node, any fault can cause that.
+ * The timeline for clients that use only `nodes`. Another node that hangs excuses nothing, nor do the waits that skip it.
+ * @param {Timeline} timeline
+ * @param {string[]} nodes
+ * @returns {Timeline}
+ */
+export function withoutHungPeers(timeline, nodes) {
+  const faults = timeline.faults.filter((fault) => nodes.includes(fault.node) || !isHang(fault));
+  const failedWaits = timeline.stalls
+    .filter(({ node }) => nodes.includes(node))
+    .map((period) => ({ ...period, until: period.until + overdueMs }));
+  return { ...timeline, faults, failedWaits };
+}
+
+/**
+ * Whether relay nodes may have disagreed during `operation`.
  * @param {Timeline} timeline
  * @param {Operation} operation
  */
 export const duringRelayFailure = (timeline, operation) =>
-  timeline.transport === 'relay' &&
-  duringFault(timeline, operation, (fault) => Boolean(timeline.released) || isCrashOrPartition(fault));
+  timeline.transport === 'relay' && duringFault(timeline, operation, (fault) => isRelayFailure(timeline, fault));
 
 /**
  * Whether a later request may overtake `operation`, although that has waited briefly for the relay's peers. A released

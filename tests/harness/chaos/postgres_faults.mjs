@@ -4,16 +4,18 @@ import { misfortunes } from '../chaos.mjs';
 import { fill } from '../disk.mjs';
 import { pause } from '../wait.mjs';
 import { respawn, terminateAll } from './processes.mjs';
-import { backUp, inTurn, replaceFiles } from './storage_faults.mjs';
+import { backUp, inTurn, replaceFiles, stallMs } from './storage_faults.mjs';
 import { eventually, now } from './world.mjs';
 
-function addLoss(world, from, { suspected = false } = {}) {
-  world.timeline.losses.push({ from, until: now(), silent: false, suspected });
+function addLoss(world, from, { suspected = false, holes = 1 } = {}) {
+  world.timeline.losses.push({ from, until: now(), suspected, holes });
 }
 
 /** After a crash, PostgreSQL cannot tell whether it has lost commits. */
 async function killStorage(world, { ms }) {
   const from = now();
+  await world.server.program.freeze();
+  await pause(stallMs);
   await misfortunes.kill(world.server, ms);
   addLoss(world, from, { suspected: true });
 }
@@ -33,10 +35,11 @@ async function fullStorage(world, { ms }) {
   await pause(ms);
   freeSpace();
   const isUp = await server.sql('SELECT 1').catch(() => false);
-  if (isUp && !server.program.output.includes('PANIC:')) return;
+  const crashes = server.program.output.match(/PANIC:/g)?.length ?? 0;
+  if (isUp && crashes === 0) return;
   await server.stop('SIGQUIT');
   await server.start();
-  addLoss(world, from, { suspected: true });
+  addLoss(world, from, { suspected: true, holes: crashes + 1 });
 }
 
 /** The nodes exit with `signal`, and the server restarts from a snapshot of its disk that is `ms` old. */

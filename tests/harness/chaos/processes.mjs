@@ -3,6 +3,8 @@ import { call } from '../http.mjs';
 import { stretched, within } from '../wait.mjs';
 import { recordUnsampledWaits, sampleBriefWaits } from './brief_waits.mjs';
 import { HttpPublisher } from './clients.mjs';
+import { isReleased } from './excuses.mjs';
+import { stalledSince } from './stalls.mjs';
 import { eventually, now } from './world.mjs';
 
 const queues = new WeakMap();
@@ -19,6 +21,17 @@ export function markIsolated(node) {
   node.isolatedSince ??= now();
 }
 
+/** Since when a relay node that has exited may have acknowledged writes that no peer has, if at all. */
+function unreplicatedSince(world, node, killedAt) {
+  if (world.plan.waitsForPeers !== false) return node.isolatedSince;
+  const since = node.isolatedSince ?? killedAt;
+  if (since === undefined) return undefined;
+  // By default, a released node also acknowledges what it is only about to send.
+  if (isReleased(world.timeline, node.name)) return since - stretched(500);
+  const earliest = Math.min(node.isolatedSince ?? Infinity, stalledSince(world, node, since) ?? Infinity);
+  return earliest === Infinity ? undefined : earliest;
+}
+
 /** Sends SIGKILL or SIGTERM to a node, and waits until it has exited. */
 export async function terminate(world, node, signal) {
   if (signal === 'SIGTERM') await sampleBriefWaits(world, node);
@@ -28,10 +41,8 @@ export async function terminate(world, node, signal) {
   recordUnsampledWaits(world, node);
   world.timeline.exits.push({ node: node.name, at: now() });
   if (world.transport !== 'relay' || world.plan.defaults) return;
-  // Without waiting for peers, a node also acknowledges what it is only about to send.
-  const unsentMs = world.plan.waitsForPeers === false ? stretched(500) : 0;
-  const since = node.isolatedSince ?? (unsentMs > 0 && signal === 'SIGKILL' ? signaledAt : undefined);
-  if (since !== undefined) world.timeline.losses.push({ from: since - unsentMs, until: now(), silent: true });
+  const from = unreplicatedSince(world, node, signal === 'SIGKILL' ? signaledAt : undefined);
+  if (from !== undefined) world.timeline.losses.push({ from, until: now(), silent: true });
 }
 
 export const terminateAll = (world, signal) => Promise.all(world.nodes.map((node) => terminate(world, node, signal)));
@@ -61,5 +72,7 @@ export async function recover(world) {
     await eventually(`${node.name} accepts a publish`, () => publisher.publish('recovered', 'yes'));
   }
   for (const node of world.nodes) node.isolatedSince = undefined;
-  for (const fault of world.timeline.faults) fault.until ??= now();
+  const at = now();
+  for (const fault of world.timeline.faults) fault.until ??= at;
+  for (const loss of world.timeline.losses) loss.recoveredAt ??= at;
 }

@@ -36,7 +36,7 @@ const faults = {
   async killMaster(world, { ms }) {
     const from = now();
     const master = await world.lab.cluster.killMaster(() => pause(Math.min(ms, 2500)));
-    world.timeline.losses.push({ from, until: now(), silent: false });
+    world.timeline.losses.push({ from, until: now(), holes: 1 });
     await master.start();
   },
 };

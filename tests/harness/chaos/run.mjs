@@ -14,6 +14,7 @@ import { checkCoverage, orderCoverage } from './order_coverage.mjs';
 import { postgresFaults } from './postgres_faults.mjs';
 import { recover } from './processes.mjs';
 import { redisClusterFaults } from './redis_cluster_faults.mjs';
+import { watchStalls } from './stalls.mjs';
 import { storageFaults } from './storage_faults.mjs';
 import { World, eventually, now } from './world.mjs';
 
@@ -66,6 +67,7 @@ async function run() {
   world.python = new PythonProcess(world, python);
   await recover(world);
   watchBriefWaits(world);
+  watchStalls(world);
   for (const feature of features) world.histories[feature.name] = await feature.start(world);
   for (const group of plan.groups) {
     await pause(3000);

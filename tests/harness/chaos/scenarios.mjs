@@ -1,12 +1,16 @@
 // The fixed scenarios that CI runs, longest first. Each aims at one class of bug, with the same workload and checks.
 import { defaultsProfile, smallHistory } from './schedule.mjs';
 
+/** Several runs are open whenever a fault begins. */
+const manyOpenRuns = { runKinds: ['complete', 'complete', 'posted', 'stopped'], runIntervalMs: 400 };
+
 /** @type {Record<string, Omit<import('./schedule.mjs').Plan, 'name'> & { title: string }>} */
 const table = {
   rebalancing: {
     title: 'moved streams miss nothing, also when a node restarts or crashes while they are being moved',
     transport: 'relay',
     rebalances: true,
+    waitsForPeers: false,
     groups: [
       [{ kind: 'awaitMoves' }, { kind: 'stop', node: 1, ms: 300 }],
       [{ kind: 'awaitMoves' }, { kind: 'kill', node: 2, ms: 1500 }],
@@ -61,12 +65,24 @@ const table = {
       ],
     ],
   },
+  'postgres-lossless': {
+    title: 'a PostgreSQL crash and a switchover lose no write, and interrupt no run, Durable Stream or export',
+    transport: 'postgres',
+    ...manyOpenRuns,
+    groups: [[{ kind: 'killStorage', ms: 500 }], [{ kind: 'switchover', ms: 300 }]],
+  },
   'postgres-promotion': {
-    title: 'a PostgreSQL crash loses no write, and readers receive a gap after a promotion behind PgBouncer',
+    title:
+      'readers receive a gap after a lossy promotion behind PgBouncer, and a restarted node agrees with the others',
     transport: 'postgres',
     pooled: true,
     config: smallHistory,
-    groups: [[{ kind: 'killStorage', ms: 500 }], [{ kind: 'failover', ms: 1500 }]],
+    ...manyOpenRuns,
+    groups: [
+      [{ kind: 'killStorage', ms: 500 }],
+      [{ kind: 'failover', ms: 1500 }],
+      [{ kind: 'stop', node: 0, ms: 300 }],
+    ],
   },
   'values-fill-redis': {
     title: 'accepted values survive a full Redis and a restarting node',
@@ -130,9 +146,12 @@ const table = {
     ],
   },
   'paused-node': {
-    title: 'requests that waited at a paused node do not undo later changes',
+    title: 'requests that waited at a paused node do not undo later changes, and runs on the other nodes stay whole',
     transport: 'relay',
     waitsForPeers: false,
+    linkDelayMs: 2,
+    runKinds: defaultsProfile.runKinds,
+    runIntervalMs: 400,
     valueIntervalMs: 300,
     groups: [
       [
@@ -196,6 +215,7 @@ const table = {
     title: 'readers receive a gap after a Redis failover, and values survive the crash of all processes',
     transport: 'redis',
     config: smallHistory,
+    ...manyOpenRuns,
     groups: [
       [{ kind: 'failover', ms: 1500 }],
       [
@@ -203,6 +223,13 @@ const table = {
         { kind: 'killAll', ms: 300 },
       ],
     ],
+  },
+  'redis-lossless': {
+    title: 'a Redis failover that loses nothing interrupts no run, Durable Stream or export',
+    transport: 'redis',
+    batches: true,
+    ...manyOpenRuns,
+    groups: [[{ kind: 'switchover', ms: 300 }], [{ kind: 'stop', node: 0, ms: 300 }]],
   },
   restore: {
     title: 'a restored backup serves at once',

@@ -24,7 +24,7 @@ import { Build } from '../released_features.mjs';
  * @property {boolean} [kafka] Whether the nodes also read a Kafka topic.
  * @property {boolean} [rebalances] Whether `stream.rebalance` is on, and one node starts with a crowd to move.
  * @property {boolean} [released] Whether the last node runs an earlier release.
- * @property {boolean} [waitsForPeers] False selects the relay's default, `publish.wait: journal`.
+ * @property {boolean} [waitsForPeers] False selects the relay's default, `publish.wait: brief`.
  * @property {boolean} [defaults] Whether the nodes have default settings, and clients use a load balancer.
  * @property {number} [linkDelayMs] The one-way delay between nodes, and between nodes and storage.
  * @property {boolean} [gossip] Whether relay nodes discover each other with gossip instead of a list of hosts.
@@ -55,7 +55,16 @@ const kindsByTransport = {
   redis: [...ofCluster, ...ofServer, 'switchover', 'failover', 'returningMaster', 'deleteSavedValues'],
   nats: [...ofCluster, ...ofServer],
   postgres: [...ofCluster, ...ofServer, 'killStorage', 'restartStorage', 'returningMaster', 'deleteSavedValues'],
-  'redis-batch': [...ofCluster, ...ofServer, 'switchover', 'switchover', 'failover', 'failover', 'failover', 'returningMaster'],
+  'redis-batch': [
+    ...ofCluster,
+    ...ofServer,
+    'switchover',
+    'switchover',
+    'failover',
+    'failover',
+    'failover',
+    'returningMaster',
+  ],
   'redis-cluster': [...ofCluster, 'killAll', ...ofRedisCluster, ...ofRedisCluster, ...ofRedisCluster],
 };
 
@@ -166,7 +175,7 @@ export function describe({ groups, config, waitsForPeers, batches, pooled, gossi
     return [start, kind, node !== undefined && `n${node + 1}`, ms && `${ms / 1000}s`].filter(Boolean).join(' ');
   };
   const faults = groups.map((group) => group.map(describeFault).join(', ')).join(' | ');
-  const notes = [config === smallHistory && '(small history)', waitsForPeers === false && '(no wait for peers)'];
+  const notes = [config === smallHistory && '(small history)', waitsForPeers === false && '(brief wait)'];
   notes.push(batches && '(batches)', gossip && '(gossip)', linkDelayMs && `(${linkDelayMs} ms links)`);
   notes.push(pooled && '(PgBouncer)');
   return [faults, ...notes].filter(Boolean).join(' ');

@@ -10,6 +10,9 @@ import { publishBulk } from './features/bulk_values.mjs';
 import { exclusively, respawn, terminate, terminateAll } from './processes.mjs';
 import { eventually, now, request } from './world.mjs';
 
+/** A server that stalls so long before it dies has a chunk of each open run in flight. */
+export const stallMs = 300;
+
 const storeOf = (world) => world.server?.store ?? world.lab.data;
 const addLoss = (world, from, details) => world.timeline.losses.push({ from, until: now(), ...details });
 
@@ -103,13 +106,14 @@ async function switchover(world, { ms }) {
   const [master, replica] = await startReplica(world);
   const from = now();
   await master.cli('CLIENT', 'PAUSE', '600000', 'WRITE');
+  await pause(stallMs);
   const offsetOf = async (server) => Number(await infoField(server, 'master_repl_offset'));
   await eventually('the replica has caught up', async () => (await offsetOf(replica)) >= (await offsetOf(master)));
   await master.kill();
   await pause(ms);
   await replica.cli('REPLICAOF', 'NO', 'ONE');
   swapMaster(world);
-  addLoss(world, from, { suspected: true });
+  addLoss(world, from, { suspected: true, holes: 1 });
 }
 
 /** The Redis master dies, and a replica that lacks the last `ms` takes over. Returns when the loss began. */
@@ -124,7 +128,7 @@ async function failover(world, { ms }) {
   master.on.findAgain(replica.on);
   await replica.cli('REPLICAOF', 'NO', 'ONE');
   swapMaster(world);
-  addLoss(world, from);
+  addLoss(world, from, { holes: 1 });
   return from;
 }
 

@@ -12,18 +12,29 @@ import { isReleaseOld } from './schedule.mjs';
 export const now = () => Math.round(performance.now());
 
 /**
+ * A period whose acknowledged writes a fault has destroyed, or seems to have destroyed.
+ * @typedef {object} Loss
+ * @property {number} from
+ * @property {number} until
+ * @property {number} [recoveredAt] When all nodes had accepted a publish again.
+ * @property {boolean} [silent] No running node knows of the loss.
+ * @property {boolean} [suspected] The storage has kept everything, but nodes cannot know that.
+ * @property {number} [holes] At most so many entries in the log report the loss. Without any, the log can get a new
+ *   epoch, which makes all earlier events unavailable.
+ */
+
+/**
  * What happened to the cluster. Checkers use it to decide which documented exceptions apply (see excuses.mjs).
  * @typedef {object} Timeline
  * @property {string} transport
  * @property {boolean} [defaults] Whether this is the default-settings profile, in which nothing may be lost.
  * @property {boolean} evicts Whether retention is so short that events are evicted during the run.
  * @property {{ kind: string, node?: string, from: number, until?: number }[]} faults `until` includes the recovery.
- * @property {{ from: number, until: number, silent: boolean, suspected?: boolean }[]} losses Periods whose acknowledged
- *   writes a fault has destroyed. `silent` means that no running node knows of the loss. `suspected` means that the
- *   storage reports a loss although it has kept everything: readers may receive a gap, but every write must survive.
+ * @property {Loss[]} losses
  * @property {{ node: string, at: number }[]} exits When nodes were killed or stopped.
  * @property {{ node: string, from: number, until: number, minRequestMs?: number }[]} failedWaits Periods in which brief
  *   waits timed out or were skipped (see brief_waits.mjs).
+ * @property {{ node: string, from: number, until: number }[]} stalls See stalls.mjs.
  * @property {{ node: string, until?: number, isOld?: boolean }} [released] The node that runs an earlier release, until
  *   its upgrade. `isOld` means 0.2.0.
  */
@@ -114,6 +125,7 @@ export class World {
       losses: [],
       exits: [],
       failedWaits: [],
+      stalls: [],
     };
   }
 
@@ -123,7 +135,7 @@ export class World {
     const tuning = plan.defaults ? [defaultSettings] : [timers, transportConfig[transport]];
     const config = [...tuning, ...featureConfigs, plan.config ?? {}].reduce(merge);
     config.channels = featureConfigs.flatMap(({ channels = [] }) => channels);
-    if (plan.waitsForPeers === false) config.publish = { wait: 'journal' };
+    if (plan.waitsForPeers === false) config.publish = undefined;
     const storage = transport === 'redis' ? { servers: 2, standby: true } : { disk: '64m' };
     if (transport === 'postgres') Object.assign(storage, { disk: '256m', pooled: plan.pooled });
     if (plan.defaults) delete storage.disk;
@@ -161,6 +173,11 @@ export class World {
   /** The node `index`, counting around the cluster. */
   node(index) {
     return this.nodes[index % this.nodes.length];
+  }
+
+  /** This world for clients that use only `nodes`. */
+  limitedTo(nodes) {
+    return Object.assign(Object.create(this), { nodes });
   }
 
   /** Where a client sends its requests: the load balancer if there is one, or else the node `index`. */

@@ -3,6 +3,7 @@ import { subscribe } from '../../../../clients/js/src/index.mjs';
 import { checkDelivery } from '../../delivery_checker.mjs';
 import { BriefHttpPublisher, HttpPublisher, HttpStream, JavaScriptSdk, PythonSdk } from '../clients.mjs';
 import { duringRelayFailure, mayBeLost, mayBeLostSilently, mayBeReordered } from '../excuses.mjs';
+import { checkGaps } from '../gaps.mjs';
 import { eventually, now, recorded } from '../world.mjs';
 
 /** Each publisher has a channel of its own, and one request at a time. */
@@ -29,9 +30,9 @@ async function publishBurst(world, history, channel, number) {
 }
 
 /** Adds a reader to the history, and returns the function that records its events. */
-function addReader(history, name) {
+function addReader(history, name, connections) {
   const received = [];
-  history.readers.push({ name, received });
+  history.readers.push({ name, received, connections });
   return ({ id, event, data }, nodeChanges = 0) => {
     // On the relay, an ID ends with the epoch of the process that has delivered the event.
     const source = `${id?.split('-').at(-1)}/${nodeChanges}`;
@@ -42,9 +43,11 @@ function addReader(history, name) {
 async function startReaders(world, history) {
   const pages = world.nodes.flatMap((node) =>
     Object.entries({ names, pattern: { match: pattern } }).map(([by, selection]) => {
-      const record = addReader(history, `the page on ${node.name} (by ${by})`);
+      const connections = [];
+      const record = addReader(history, `the page on ${node.name} (by ${by})`, connections);
       const page = subscribe(selection, { node: node.url });
       page.onmessage = page.ongap = ({ lastEventId, type, data }) => record({ id: lastEventId, event: type, data });
+      page.onopen = () => connections.push(now());
       return page;
     }),
   );
@@ -57,9 +60,9 @@ async function startReaders(world, history) {
     eventually('the SDK subscribes', () => sdk.subscribe(pattern, { match: true, lastEventId }, record), Infinity);
   }
   const path = `/subscribe?${channelsQuery}`;
-  const record = addReader(history, 'the HTTP reader');
   const chooseNode = () => world.balancer ?? world.pick(world.nodes);
   const stream = new HttpStream(path, chooseNode, (event) => record(event, stream.nodeChanges), lastEventId);
+  const record = addReader(history, 'the HTTP reader', stream.connections);
   world.every(2000, async () => stream.reconnect());
 }
 
@@ -73,7 +76,8 @@ const violations = {
 };
 
 /** With an event log, the events of a channel arrive once and in order between two gaps. */
-function* checkEvents({ name, received }, writes, timeline) {
+function* checkEvents(reader, writes, timeline) {
+  const { name, received } = reader;
   const hasLog = timeline.transport !== 'relay';
   const published = writes.map((write) => ({
     ...write,
@@ -92,11 +96,10 @@ function* checkEvents({ name, received }, writes, timeline) {
   for (const { kind, detail } of findings) {
     if (kind in violations) yield [violations[kind], `${name}: ${kind}: ${detail}`];
   }
+  yield* checkGaps(reader, writes, findings, timeline);
 }
 
-/** On the relay, a plain HTTP publish does not wait for peers, so the next one can overtake it. */
-const isOrdered = (write, { transport }) =>
-  write.acknowledged && !write.afterRecovery && (transport !== 'relay' || write.channel !== 'news/http');
+const isOrdered = (write) => write.acknowledged && !write.afterRecovery;
 
 /** Removes the events that a reader has received again after a change of relay node. */
 function withoutRedeliveries(received) {
@@ -116,7 +119,7 @@ function* checkRelayOrder({ name, received }, writes, timeline) {
   const published = writes.map((write) => ({
     ...write,
     key: write.data,
-    sequence: isOrdered(write, timeline) && !mayBeReordered(timeline, write) ? write.channel : undefined,
+    sequence: isOrdered(write) && !mayBeReordered(timeline, write) ? write.channel : undefined,
   }));
   const entries = withoutRedeliveries(received).map(({ data, ...entry }) => ({ key: data, ...entry }));
   const findings = checkDelivery(published, entries, {
@@ -126,14 +129,6 @@ function* checkRelayOrder({ name, received }, writes, timeline) {
   });
   for (const { kind, detail } of findings) {
     if (violations[kind] === 'order') yield ['order', `${name}: ${kind}: ${detail}`];
-  }
-}
-
-/** With an event log or only graceful restarts, a gap needs eviction or a fault that destroys writes. */
-function* checkGapCauses({ name, received }, { transport, defaults, evicts, losses }) {
-  if ((transport === 'relay' && !defaults) || evicts) return;
-  for (const { gap, at } of received) {
-    if (gap && !losses.some(({ from }) => from <= at)) yield ['needless gap', `${name} received ${gap}`];
   }
 }
 
@@ -151,7 +146,7 @@ export const channels = {
     await publish(history, new JavaScriptSdk(world, history.writes.length), names[0], { afterRecovery: true });
   },
 
-  orderedOperations: ({ writes }, timeline) => writes.filter((write) => isOrdered(write, timeline)),
+  orderedOperations: ({ writes }) => writes.filter(isOrdered),
 
   *check({ writes, readers }, timeline) {
     for (const reader of readers) {
@@ -162,7 +157,6 @@ export const channels = {
       }
       yield* checkEvents(reader, writes, timeline);
       yield* checkRelayOrder(reader, writes, timeline);
-      yield* checkGapCauses(reader, timeline);
     }
   },
 };

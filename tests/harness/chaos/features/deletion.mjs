@@ -1,7 +1,7 @@
 // Channel deletion: no kind of subscription delivers a deleted event, and an event stays while one channel has it.
 import { ndjson, text } from '../../http.mjs';
 import { HttpPublisher, HttpStream } from '../clients.mjs';
-import { isOldRelease, mayBeLost, mayBeReordered } from '../excuses.mjs';
+import { duringRelayFailure, isOldRelease, mayBeLost, mayBeReordered, spansNewEpoch } from '../excuses.mjs';
 import { eventually, now, request } from '../world.mjs';
 
 /**
@@ -20,7 +20,7 @@ async function publishAndDelete(world, history, number) {
   let index = number;
   const send = (...args) => request(world.endpoint(changesNodes ? index++ : index), ...args);
   const body = lines.map((line) => JSON.stringify(line)).join('\n');
-  const published = await send('POST', `/publish${changesNodes ? '?wait=brief' : ''}`, { body, headers: ndjson });
+  const published = await send('POST', '/publish', { body, headers: ndjson });
   if (published.status !== 200 || !published.json().results.every(({ id }) => id)) return;
   for (const channel of [a, b]) {
     if ((await send('DELETE', `/channel/${encodeURIComponent(channel)}`)).status !== 204) return;
@@ -32,6 +32,9 @@ async function publishAndDelete(world, history, number) {
 /** Whether the requests of `account` must have taken effect in order. */
 export const isDue = (timeline, account) =>
   !mayBeLost(timeline, account) && !(account.changesNodes && mayBeReordered(timeline, account));
+
+const mayBeBehindGap = (timeline, account) =>
+  spansNewEpoch(timeline, { began: account.began }) || duringRelayFailure(timeline, account);
 
 /** Reads everything that the node has, up to the event `marker`. */
 async function readAll(node, query, marker) {
@@ -83,12 +86,13 @@ export const deletion = {
       const forbidden = due.flatMap(({ number }) => [`single ${number}`, ...(isKnownBug ? [] : [`several ${number}`])]);
       const delivered = forbidden.find((data) => events.includes(data));
       if (delivered) yield ['deleted event delivered', `${reader} received "${delivered}"`];
-      const required = due.flatMap(({ number, isReused }) => [
+      const retained = due.filter((account) => gaps === 0 || !mayBeBehindGap(timeline, account));
+      const required = retained.flatMap(({ number, isReused }) => [
         `kept ${number}`,
         ...(isReused ? [`new ${number}`] : []),
       ]);
       const missing = required.find((data) => !events.includes(data));
-      if (missing && complete && (gaps === 0 || timeline.defaults) && by === 'a pattern' && !timeline.evicts) {
+      if (missing && complete && by === 'a pattern' && !timeline.evicts) {
         yield ['too much deleted', `${reader} did not receive "${missing}"`];
       }
     }

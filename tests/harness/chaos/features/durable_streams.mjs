@@ -1,6 +1,6 @@
 // A Durable Stream: it has each acknowledged append once, and a reader that follows offsets has the same content.
 import { text } from '../../http.mjs';
-import { mayBeLost } from '../excuses.mjs';
+import { lossesDuring, mayBeLost, mayInterrupt, spansNewEpoch } from '../excuses.mjs';
 import { eventually, now, request } from '../world.mjs';
 
 const path = '/v1/stream/chaos';
@@ -27,10 +27,25 @@ async function catchUp({ timeline }, node, reader) {
   for (;;) {
     const { status, headers, body } = await request(node, 'GET', `${path}?offset=${reader.offset}`);
     const isLost = status === 410 || (status === 400 && timeline.transport === 'nats' && timeline.losses.length > 0);
-    if (isLost) Object.assign(reader, { offset: '-1', content: '' });
+    if (isLost) {
+      const newest = reader.content.split(',').at(-2);
+      reader.rejections?.push({ node: node.name, at: now(), offset: reader.offset, newest });
+      Object.assign(reader, { offset: '-1', content: '' });
+    }
     if (status !== 200) return status;
     Object.assign(reader, { offset: headers['stream-next-offset'], content: reader.content + body });
     if (headers['stream-up-to-date']) return status;
+  }
+}
+
+/** A node may reject an offset only if the log has lost writes since the append that precedes that offset. */
+function* checkRejections({ rejections }, appends, timeline) {
+  if (timeline.evicts) return;
+  for (const { node, at, offset, newest } of rejections) {
+    if (spansNewEpoch(timeline, { began: 0, ended: at })) continue;
+    const losses = lossesDuring(timeline, { began: appends[newest]?.began ?? 0, ended: at });
+    if (offset !== '-1' && losses.some((loss) => mayInterrupt(timeline, loss))) continue;
+    yield ['needless 410', `${node} rejected the offset ${offset} at ${at} ms`];
   }
 }
 
@@ -40,7 +55,7 @@ export const durableStreams = {
   transports: ['disk', 'nats', 'redis', 'postgres'],
 
   async start(world) {
-    const history = { appends: [], follower: { offset: '-1', content: '' }, nodes: [] };
+    const history = { appends: [], follower: { offset: '-1', content: '', rejections: [] }, nodes: [] };
     const create = () => request(world.node(0), 'PUT', path, { headers: text, body: '' });
     await eventually('the Durable Stream exists', async () => [200, 201].includes((await create()).status));
     const producer = { epoch: 0, seq: 0 };
@@ -50,7 +65,7 @@ export const durableStreams = {
   },
 
   async observe(world, history) {
-    // After a loss, only some nodes may be able to serve the whole stream.
+    // After a new epoch, only some nodes may be able to serve the whole stream.
     for (const node of world.nodes) {
       if ((await catchUp(world, node, history.follower)) === 200) break;
     }
@@ -62,12 +77,13 @@ export const durableStreams = {
   },
 
   *check({ appends, follower, nodes }, timeline) {
+    yield* checkRejections(follower, appends, timeline);
     const due = appends.filter((entry) => entry.acknowledged && !mayBeLost(timeline, entry)).map(({ data }) => data);
     for (const { name, status, content } of nodes) {
       // docs/durable-streams.md, "Retention": a stream whose first append has been evicted cannot be read.
       if (timeline.evicts && [404, 410].includes(status)) continue;
-      // 410 is the protocol's gap: a node that cannot rule out a loss does not read across it.
-      if (status === 410 && timeline.losses.length > 0) continue;
+      // 410 is the protocol's gap: a stream cannot be read across a new epoch.
+      if (status === 410 && spansNewEpoch(timeline, { began: 0 })) continue;
       if (status !== 200) {
         yield ['unreadable', `${name} returned ${status}`];
         continue;

@@ -1,6 +1,6 @@
 // Reads of old events: a node returns them, a gap or a temporary error, but never an incomplete history.
 import { HttpPublisher } from '../clients.mjs';
-import { duringFault, isReleased } from '../excuses.mjs';
+import { duringFault, isReleased, lossesDuring, spansNewEpoch } from '../excuses.mjs';
 import { eventually, now, request } from '../world.mjs';
 
 const events = ['a', 'b', 'c', 'd', 'e', 'f'];
@@ -43,8 +43,13 @@ export const historyReads = {
       }
       // Up to 0.3.0, a node treats a failed read as an empty result.
       if (isReleased(timeline, node, began) && duringFault(timeline, read)) continue;
-      if (received.includes('gap') && timeline.losses.some(({ from }) => from <= ended)) continue;
-      if (received.join() !== expected.join()) yield ['wrong events', `${name} returned [${received}]`];
+      // The events are older than all faults, so each read passes every loss so far.
+      const period = { began: 0, ended };
+      if (received.includes('gap') && spansNewEpoch(timeline, period)) continue;
+      const found = received.filter((data) => data !== 'gap');
+      const maxGaps = lossesDuring(timeline, period).reduce((sum, { holes = 0 }) => sum + holes, 0);
+      if (found.join() !== expected.join()) yield ['wrong events', `${name} returned [${received}]`];
+      else if (received.length - found.length > maxGaps) yield ['too many gaps', `${name} returned [${received}]`];
     }
   },
 };

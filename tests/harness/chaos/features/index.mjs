@@ -34,7 +34,7 @@ import { values } from './values.mjs';
  */
 
 /**
- * They start in this order. `exportFiles` uses the histories of `channels` and `deletion`.
+ * They start in this order. `exportFiles` uses the histories of `channels`, `runs` and `deletion`.
  * @type {Feature[]}
  */
 export const features = [

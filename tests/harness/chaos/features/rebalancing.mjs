@@ -2,10 +2,10 @@
 import { checkDelivery } from '../../delivery_checker.mjs';
 import { HttpPublisher, HttpStream } from '../clients.mjs';
 import { mayBeLostSilently } from '../excuses.mjs';
+import { checkGaps } from '../gaps.mjs';
 import { eventually, now, recorded } from '../world.mjs';
 
 const crowdSize = 200;
-const harmless = ['awaitMoves', 'stop', 'rollingUpgrade'];
 
 /** A step of a scenario that lasts until a node has moved ten more streams. */
 export async function awaitMoves(world) {
@@ -33,12 +33,12 @@ export const rebalancing = {
     const first = await eventually('a publish succeeds', () => new HttpPublisher(world, 0).publish('start', 'start'));
     for (let i = 0; i < crowdSize; i += 1) {
       const received = [];
-      history.readers.push(received);
       const record = ({ event, data }) =>
-        received.push(event === 'gap' ? { gap: data, at: now() } : { key: data, at: now() });
+        received.push(event === 'gap' ? { gap: data, at: now() } : { data, at: now() });
       let connections = 0;
       const chooseNode = () => (connections++ === 0 ? world.node(0) : world.pick(world.nodes));
-      new HttpStream('/subscribe/moves', chooseNode, record, first.json().id);
+      const stream = new HttpStream('/subscribe/moves', chooseNode, record, first.json().id);
+      history.readers.push({ name: `reader ${i}`, received, connections: stream.connections });
     }
     world.every(700, () => publish(world, history), 1);
     return history;
@@ -53,18 +53,20 @@ export const rebalancing = {
       beganAt: write.began,
       storedAt: write.began,
     }));
-    const firstFault = timeline.faults.find(({ kind }) => !harmless.includes(kind))?.from ?? Infinity;
-    for (const [number, received] of readers.entries()) {
-      const findings = checkDelivery(published, received, {
+    const firstFault = timeline.faults.find(({ kind }) => kind !== 'awaitMoves')?.from ?? Infinity;
+    for (const reader of readers) {
+      const entries = reader.received.map(({ data, ...entry }) => ({ key: data, ...entry }));
+      const findings = checkDelivery(published, entries, {
         mayBeMissing: (write) => write.afterRecovery || mayBeLostSilently(timeline, write),
         mayRepeat: () => true,
         startsReplay: ({ gap }) => Boolean(gap),
       });
       for (const { kind, detail } of findings) {
-        if (kind === 'lost' || kind === 'lateGap') yield ['lost without a gap', `reader ${number}: ${detail}`];
+        if (kind === 'lost' || kind === 'lateGap') yield ['lost without a gap', `${reader.name}: ${detail}`];
       }
-      const needless = received.find(({ gap, at }) => gap && at < firstFault);
-      if (needless) yield ['needless gap', `reader ${number} received ${needless.gap}`];
+      // A node must not move a stream whose events it could evict meanwhile, so a move alone excuses nothing.
+      const connections = reader.connections.filter((at) => at >= firstFault);
+      yield* checkGaps({ ...reader, connections }, writes, findings, timeline);
     }
   },
 };

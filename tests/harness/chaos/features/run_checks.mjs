@@ -4,12 +4,17 @@ import {
   duringRelayFailure,
   isCrashOrPartition,
   isOldRelease,
+  lossesDuring,
   mayBeLost,
   mayBeLostSilently,
   mayBeReordered,
+  mayInterrupt,
+  spansNewEpoch,
+  withoutHungPeers,
 } from '../excuses.mjs';
 
 export const chunksPerRun = 8;
+export const wholeText = Array.from({ length: chunksPerRun }, (_, i) => `${i},`).join('');
 
 /** docs/runs.md, "End a run": a node keeps a pending stop (202) for 30 seconds, and forgets it when it exits. */
 function mayForgetStop({ stop: { status, node, began } }, timeline) {
@@ -40,8 +45,12 @@ function mayHaveLateHistory({ began }, timeline) {
   );
 }
 
-/** A `POST` has no offset, so nodes cannot detect that one is late or lost, and its writer resends nothing. */
-const mayLackPosts = ({ writer }, timeline) => mayBeReordered(timeline, writer) || mayBeLost(timeline, writer);
+/** A `POST` has no offset, and its writer resends nothing. Only a hole within the run shows that one may be lost. */
+function mayLackPosts({ writer }, timeline) {
+  if (mayBeReordered(timeline, writer)) return true;
+  if (!mayBeLost(timeline, writer)) return false;
+  return mayBeLost(timeline, writer.requests[0]) || lossesDuring(timeline, writer).some(({ holes }) => !holes);
+}
 
 /** A 0.2.0 node can continue a run past chunks that the log has lost, and any released relay node is weaker. */
 const hasWeakRelease = ({ transport, released }) => released && (released.isOld || transport === 'relay');
@@ -111,6 +120,75 @@ function* checkUndisturbed({ channel, kind, writer, reader, laterReaders = {} },
   }
 }
 
+/** The losses that may have hit a run while it was open. Unless its writer has ended it, only a reader knows the end. */
+export function lossesIn({ began, writer, reader }, timeline) {
+  const ended = writer.acknowledged ? writer.ended : reader.ended;
+  // A run whose end is lost stays open until its writer times out.
+  return lossesDuring(timeline, { began, ended: mayBeLost(timeline, { began, ended }) ? undefined : ended });
+}
+
+/** Unless the log has really lost writes, a run keeps all its text, and only posted events need a gap for each hole. */
+function* checkLossless(run, timeline) {
+  const { channel, kind, began, reader: first, laterReaders = {} } = run;
+  if (run.deletion) return;
+  const readers = [[first.client, first, lossesDuring(timeline, { began, ended: first.ended })]];
+  if (!spansNewEpoch(timeline, { began })) {
+    readers.push(...Object.entries(laterReaders).map((entry) => [...entry, lossesIn(run, timeline)]));
+  }
+  for (const [name, reader, losses] of readers) {
+    if (reader.gaps === 0 || losses.some((loss) => mayInterrupt(timeline, loss))) continue;
+    const holes = losses.reduce((sum, loss) => sum + loss.holes, 0);
+    // A reader that is waiting for the run to begin is an ordinary subscriber.
+    const beforeText = reader.gapOffsets?.filter((offset) => offset === 0).length ?? 0;
+    const detail = `a reader of ${channel} (${name}) received "${reader.text}" and ${reader.gaps} gaps`;
+    if (isDamaged(chunksOf(reader), reader.outcome)) yield ['lost behind a gap', detail];
+    else if (reader.gaps > (kind === 'posted' ? holes : Math.min(holes, beforeText))) yield ['needless gap', detail];
+  }
+}
+
+/** Whether the later readers on all nodes have received the same. */
+export const nodesAgree = ({ laterReaders = {} }) =>
+  new Set(Object.values(laterReaders).map(({ text, gaps, outcome }) => `${text} ${gaps > 0} ${outcome}`)).size <= 1;
+
+/** After a hole, only the log counts, whatever a node had read before. */
+function* checkAgreement(run, timeline) {
+  if (nodesAgree(run) || spansNewEpoch(timeline, { began: run.began })) return;
+  if (timeline.released && lossesIn(run, timeline).length > 0) return;
+  yield ['nodes differ', `${run.channel}: ${JSON.stringify(run.laterReaders)}`];
+}
+
+/** A hung relay node does not affect a run that is written and read on the others. */
+function* checkBesideHungPeer({ channel, began, healthyNodes, writer, reader, laterReaders }, timeline) {
+  const rest = withoutHungPeers(timeline, healthyNodes);
+  if (!writer.acknowledged || mayBeReordered(rest, writer) || duringFault(rest, { began, ended: reader.ended })) return;
+  // A node that has restarted since may have copied the run from the hung one.
+  const unchanged = healthyNodes.filter((name) => !timeline.exits.some(({ node, at }) => node === name && at >= began));
+  for (const [name, one] of [[reader.client, reader], ...unchanged.map((node) => [node, laterReaders[node]])]) {
+    if (one.gaps === 0 && one.text === wholeText) continue;
+    yield ['damaged by a hung peer', `a reader of ${channel} (${name}) received "${one.text}" and ${one.gaps} gaps`];
+  }
+}
+
+/** On the relay, a gap needs a failure between the beginning of the run and the end of the read. */
+function* checkRelayGaps({ channel, began, deletion, reader }, timeline) {
+  if (reader.gaps === 0 || deletion || timeline.defaults) return;
+  // A writer whose node stops may move to one that lags, and the reader of a stopped run to one with fewer chunks.
+  const period = { began, ended: reader.ended };
+  if (duringFault(timeline, period) || mayBeReordered(timeline, period)) return;
+  yield ['needless gap', `the reader of ${channel} (${reader.client}) received a gap`];
+}
+
+/** The checks that need the whole run to be retained. */
+function* checkRetained(run, timeline) {
+  if (timeline.transport === 'relay') {
+    yield* checkRelayGaps(run, timeline);
+    if (run.healthyNodes) yield* checkBesideHungPeer(run, timeline);
+    return;
+  }
+  yield* checkLossless(run, timeline);
+  yield* checkAgreement(run, timeline);
+}
+
 function* checkRun(run, timeline) {
   const { channel, began, writer, reader, stop: stopRequest } = run;
   const lifetime = { began, ended: writer.ended && Math.max(writer.ended, reader.ended ?? writer.ended) };
@@ -148,6 +226,7 @@ function* checkWriters(history, timeline) {
 
 export function* checkRuns(history, timeline) {
   for (const run of history.runs) {
+    if (!timeline.evicts) yield* checkRetained(run, timeline);
     if (run.kind === 'posted' && mayLackPosts(run, timeline)) continue;
     yield* checkRun(run, timeline);
     yield* run.kind === 'deleted' ? checkDeleted(run, timeline) : checkLaterReaders(run, timeline);

@@ -5,12 +5,16 @@ import { requestTo, text } from '../../http.mjs';
 import { parseBlock } from '../../stream.mjs';
 import { pause } from '../../wait.mjs';
 import { HttpPublisher, JavaScriptSdk, PythonSdk } from '../clients.mjs';
+import { isHang } from '../excuses.mjs';
 import { now, recorded, request } from '../world.mjs';
-import { checkRuns, chunksPerRun } from './run_checks.mjs';
+import { checkRuns, chunksPerRun, nodesAgree } from './run_checks.mjs';
 
 /** A run that is to be stopped never ends by itself, so its check does not depend on timing. */
 const endless = 1_000_000;
 const defaultWriterTimeout = 10;
+
+/** The Python process always knows all nodes. */
+const sdksFor = (run) => (run.healthyNodes ? [JavaScriptSdk] : [JavaScriptSdk, PythonSdk]);
 
 function read(world, run, number) {
   const reader = Object.assign(run.reader, { began: now(), gapOffsets: [], gapEvents: [] });
@@ -32,7 +36,7 @@ function read(world, run, number) {
     page.onmessage = page.ongap = page.onend = ({ type, data, reason }) => record({ event: type, data, ended: reason });
     return;
   }
-  const sdk = new (world.pick([JavaScriptSdk, PythonSdk]))(world, number + 2);
+  const sdk = new (world.pick(sdksFor(run)))(world, number + 2);
   reader.client = `${sdk.name} SDK`;
   // The subscription ends without an event if the node responds with 204, and throws if it cannot connect at first.
   const finish = () => reader.outcome ?? record({ ended: 'unknown' });
@@ -43,17 +47,22 @@ function read(world, run, number) {
 /** Reads a finished run from its beginning. The result is empty if the stream does not end, as after a restore. */
 async function readAgain(node, run) {
   const { body } = await request(node, 'GET', `/subscribe/${run.channel}`, { timeout: 2000 });
-  const blocks = body.split('\n\n').map(parseBlock);
+  // Like any client, this one stops reading at the end of the run.
+  const blocks = body
+    .split(/^: ended /m)[0]
+    .split('\n\n')
+    .map(parseBlock);
   const chunks = blocks.filter(({ event, data }) => event === undefined && data !== undefined);
   run.laterReaders[node.name] = {
     text: chunks.map(({ data }) => data).join(''),
     gaps: blocks.filter(({ event }) => event === 'gap').length,
+    gapEvents: blocks.filter(({ event }) => event === 'gap'),
     outcome: body.match(/^: ended (\w+)$/m)?.[1],
   };
 }
 
 function write(world, run, number, count) {
-  const sdk = new (world.pick([JavaScriptSdk, PythonSdk]))(world, number + 1);
+  const sdk = new (world.pick(sdksFor(run)))(world, number + 1);
   const writerTimeout = world.plan.defaults ? defaultWriterTimeout : 6;
   const options = { run: 'chaos', count, intervalMs: count === endless ? 1000 : 250, writerTimeout };
   run.writer.sdk = sdk.name;
@@ -136,6 +145,13 @@ const kinds = {
   },
 };
 
+/** If one of three relay nodes hangs, returns the others, to which a load balancer would send the requests. */
+function nodesBesideHungPeer({ transport, nodes, timeline }) {
+  if (transport !== 'relay' || timeline.released || nodes.length < 3) return undefined;
+  const hang = timeline.faults.findLast((fault) => isHang(fault) && fault.until === undefined);
+  return hang && nodes.filter(({ name }) => name !== hang.node);
+}
+
 function play(world, history, kind) {
   const number = history.runs.length;
   const run = {
@@ -147,8 +163,11 @@ function play(world, history, kind) {
     laterReaders: {},
   };
   history.runs.push(run);
-  pause(world.random() * 1500).then(() => read(world, run, number));
-  return kinds[kind](world, run, number);
+  const healthy = ['complete', 'posted'].includes(kind) && number % 4 > 0 && nodesBesideHungPeer(world);
+  if (healthy) run.healthyNodes = healthy.map(({ name }) => name);
+  const cluster = healthy ? world.limitedTo(healthy) : world;
+  pause(world.random() * 1500).then(() => read(cluster, run, number));
+  return kinds[kind](cluster, run, number);
 }
 
 export const runs = {
@@ -163,13 +182,13 @@ export const runs = {
   },
 
   async observe(world, history) {
+    const hasLog = world.transport !== 'relay';
     const finished = history.runs.filter(
-      ({ kind, writer }) => ['complete', 'posted', 'deleted'].includes(kind) && writer.ended,
+      ({ kind, writer }) => (hasLog || ['complete', 'posted', 'deleted'].includes(kind)) && writer.ended,
     );
-    const reads = finished.flatMap((run, i) => {
-      // Each relay node has its own copy of a run.
-      const nodes = world.transport === 'relay' ? world.nodes : [world.node(i)];
-      return nodes.filter(({ name }) => !run.laterReaders[name]?.outcome).map((node) => readAgain(node, run));
+    const reads = finished.flatMap((run) => {
+      const isDue = ({ name }) => !run.laterReaders[name]?.outcome || (hasLog && !nodesAgree(run));
+      return world.nodes.filter(isDue).map((node) => readAgain(node, run));
     });
     await Promise.all(reads);
   },

@@ -26,10 +26,9 @@ async function changeChannel(world, history, idle, number) {
     await change(history, publisher, channel, world.random() < 0.25 ? null : `value ${history.writes.length}`);
     await pause(200);
   }
-  // The deletion of a channel can overtake a change that has not waited for the relay's peers.
+  // The deletion of a channel can overtake a change whose brief wait for the relay's peers has failed.
   const waitsBriefly = world.transport === 'relay' && (world.plan.defaults || world.plan.waitsForPeers === false);
-  const isOrdered = !waitsBriefly || (channel === `value/${number}` && publisher.name !== 'http');
-  if (world.random() > 0.1 || !isOrdered) return idle.push(channel);
+  if (world.random() > 0.1) return idle.push(channel);
   const remove = () => new HttpPublisher(world, number).send('DELETE', `/channel/${encodeURIComponent(channel)}`);
   return change(history, { name: 'http', remove }, channel, null, { deletesChannel: true, waitsBriefly });
 }
