@@ -174,6 +174,7 @@ const table = {
     ['a failover loses that event', channels('a gap@25 c z'), hole(18, 22)],
     ['the reader also misses a surviving one', channels('gap@25 c z'), hole(18, 22), 'lost behind a gap'],
     ['a new epoch hides that one', channels('gap@25 c z'), loss(18, 22)],
+    ['a reader returns long after a new epoch', longChannel(0, 1, gapAt(99), 100), loss(2000, 3000)],
     ['a slow reader receives the gap late', longChannel(0, 1, gapAt(99), range(2, 101)), earlyCrash],
     ['a gap replaces 90 events long after a crash', lateLoss, earlyCrash, ...both],
     ['it does so long after a new epoch', lateLoss, loss(2000, 3000), ...both],

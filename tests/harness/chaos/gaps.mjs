@@ -86,7 +86,7 @@ function* checkCauses({ name }, gaps) {
   }
 }
 
-/** Whether `write` was published before the end of `cause`, and the reader was not past it at the beginning. */
+/** Whether `write` was published before `until`, and the reader had not passed it before `from`. */
 function wasPending({ received }, write, writes, { from, until }) {
   const later = new Set(writes.filter(({ began }) => began > write.ended).map(({ data }) => data));
   return write.began <= until && !received.some(({ data, at }) => at < from && later.has(data));
@@ -102,13 +102,16 @@ function wasPending({ received }, write, writes, { from, until }) {
 export function* checkGaps(reader, writes, findings, timeline) {
   const gaps = gapsOf(reader, writes, timeline);
   yield* checkCauses(reader, gaps);
-  const skipping = [...new Set(gaps.flatMap(({ causes }) => causes))].filter(({ skipsEvents }) => skipsEvents);
+  // A reader that returns late can also miss what was published between the recovery and its gap.
+  const skipping = gaps.flatMap(({ at, causes }) =>
+    causes.filter(({ skipsEvents }) => skipsEvents).map(({ from }) => ({ from, until: at })),
+  );
   for (const { key, detail } of findings.filter(({ kind }) => kind === 'lostWithGap')) {
     const write = writes.find(({ data }) => data === key);
     // On the relay, later events can overtake the missing one.
     const ordered =
       timeline.transport === 'relay' ? writes.filter(({ began }) => began > write.ended + relayCopyMs) : writes;
-    if (mayBeLost(timeline, write) || skipping.some((cause) => wasPending(reader, write, ordered, cause))) continue;
+    if (mayBeLost(timeline, write) || skipping.some((period) => wasPending(reader, write, ordered, period))) continue;
     yield ['lost behind a gap', `${reader.name}: ${detail}`];
   }
 }
