@@ -77,6 +77,7 @@ const runWithGaps = (...texts) => {
   const gapOffsets = texts.slice(1).map((_, i) => texts.slice(0, i + 1).join('').length);
   return run({ text: texts.join(''), gaps: gapOffsets.length, gapOffsets });
 };
+const stoppedWithGapAt = (offset) => run({ text: '0,1,', gaps: 1, gapOffsets: [offset], outcome: 'stopped' });
 const readLater = (text, gaps) =>
   run({ text: whole }, { kind: 'complete', laterReaders: { n1: { text, gaps, outcome: 'done' } } });
 const posted = (text, outcome = 'done') => run({ text, outcome }, { kind: 'posted' });
@@ -267,6 +268,9 @@ const table = {
     ['a write fails with default settings', failedWrite, { ...restartedRelay, ...defaults }, 'write failed'],
     ['a lossless crash interrupts a reader', runWithGaps('0,', whole.slice(2)), suspectedLoss, 'needless gap'],
     ['that reader was waiting for the run', runWithGaps('', whole), suspectedLoss],
+    ['the run is stopped before its next chunk', stoppedWithGapAt(4), suspectedLoss],
+    ['it is stopped after that chunk', stoppedWithGapAt(2), suspectedLoss, 'needless gap'],
+    ['a gap precedes the end of a complete run', runWithGaps(whole, ''), suspectedLoss, 'needless gap'],
     ['it deletes text behind a gap', runWithGaps('0,', '6,7,'), suspectedLoss, 'lost behind a gap'],
     ['a later reader receives a gap', storedRun('complete', { gaps: 1 }), suspectedLoss, 'needless gap'],
     ['it does so in a mixed cluster', storedRun('complete', { gaps: 1 }, {}), { ...suspectedLoss, ...latestRelease }],

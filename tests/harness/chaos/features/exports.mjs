@@ -110,7 +110,8 @@ function* checkRuns(name, file, runs, timeline) {
     const { channel, kind, writer, laterReaders } = run;
     const losses = lossesIn(run, timeline);
     const isWhole = Object.values(laterReaders).some(({ outcome, gaps }) => outcome && gaps === 0);
-    if (losses.some((loss) => mayInterrupt(timeline, loss) || (kind === 'posted' && !isWhole))) maxSkipped += 1;
+    const isVerified = isWhole || (writer.acknowledged && kind !== 'posted');
+    if (losses.some((loss) => mayInterrupt(timeline, loss) || !isVerified)) maxSkipped += 1;
     else if (writer.acknowledged && writer.ended < file.began && file.runTexts[channel] !== wholeText) {
       yield ['run damaged', `${name} has "${file.runTexts[channel] ?? ''}" for ${channel}`];
     }

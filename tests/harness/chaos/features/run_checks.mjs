@@ -127,9 +127,20 @@ export function lossesIn({ began, writer, reader }, timeline) {
   return lossesDuring(timeline, { began, ended: mayBeLost(timeline, { began, ended }) ? undefined : ended });
 }
 
-/** Unless the log has really lost writes, a run keeps all its text, and only posted events need a gap for each hole. */
+/** How many gaps a reader may receive for `holes` that have lost nothing. */
+function maxGaps(run, reader, holes) {
+  if (run.kind === 'posted') return holes;
+  const { text, outcome, gapOffsets = [] } = reader;
+  // A reader that is waiting for the run to begin is an ordinary subscriber.
+  const beforeText = reader === run.reader ? gapOffsets.filter((offset) => offset === 0).length : 0;
+  // Only the writer's next chunk can show that a hole has lost nothing, and the run may be ended before that arrives.
+  const beforeEnd = outcome !== 'done' && gapOffsets.at(-1) === text.length ? 1 : 0;
+  return Math.min(holes, beforeText + beforeEnd);
+}
+
+/** Unless the log has really lost writes, a run keeps all its text, and has no gap where its writer has continued. */
 function* checkLossless(run, timeline) {
-  const { channel, kind, began, reader: first, laterReaders = {} } = run;
+  const { channel, began, reader: first, laterReaders = {} } = run;
   if (run.deletion) return;
   const readers = [[first.client, first, lossesDuring(timeline, { began, ended: first.ended })]];
   if (!spansNewEpoch(timeline, { began })) {
@@ -138,11 +149,9 @@ function* checkLossless(run, timeline) {
   for (const [name, reader, losses] of readers) {
     if (reader.gaps === 0 || losses.some((loss) => mayInterrupt(timeline, loss))) continue;
     const holes = losses.reduce((sum, loss) => sum + loss.holes, 0);
-    // A reader that is waiting for the run to begin is an ordinary subscriber.
-    const beforeText = reader.gapOffsets?.filter((offset) => offset === 0).length ?? 0;
     const detail = `a reader of ${channel} (${name}) received "${reader.text}" and ${reader.gaps} gaps`;
     if (isDamaged(chunksOf(reader), reader.outcome)) yield ['lost behind a gap', detail];
-    else if (reader.gaps > (kind === 'posted' ? holes : Math.min(holes, beforeText))) yield ['needless gap', detail];
+    else if (reader.gaps > maxGaps(run, reader, holes)) yield ['needless gap', detail];
   }
 }
 

@@ -16,15 +16,19 @@ const defaultWriterTimeout = 10;
 /** The Python process always knows all nodes. */
 const sdksFor = (run) => (run.healthyNodes ? [JavaScriptSdk] : [JavaScriptSdk, PythonSdk]);
 
+function recordGap(reader, data) {
+  reader.gaps += 1;
+  reader.gapEvents.push({ data, at: now() });
+  reader.gapOffsets.push(reader.text.length);
+}
+
 function read(world, run, number) {
   const reader = Object.assign(run.reader, { began: now(), gapOffsets: [], gapEvents: [] });
   const record = ({ event, data, ended }) => {
     if (ended) {
       Object.assign(reader, { outcome: ended, ended: now() });
     } else if (event === 'gap') {
-      reader.gaps += 1;
-      reader.gapEvents.push({ data, at: now() });
-      reader.gapOffsets.push(reader.text.length);
+      recordGap(reader, data);
     } else if (event === 'message') {
       reader.text += data;
     }
@@ -52,13 +56,12 @@ async function readAgain(node, run) {
     .split(/^: ended /m)[0]
     .split('\n\n')
     .map(parseBlock);
-  const chunks = blocks.filter(({ event, data }) => event === undefined && data !== undefined);
-  run.laterReaders[node.name] = {
-    text: chunks.map(({ data }) => data).join(''),
-    gaps: blocks.filter(({ event }) => event === 'gap').length,
-    gapEvents: blocks.filter(({ event }) => event === 'gap'),
-    outcome: body.match(/^: ended (\w+)$/m)?.[1],
-  };
+  const reader = { text: '', gaps: 0, gapOffsets: [], gapEvents: [], outcome: body.match(/^: ended (\w+)$/m)?.[1] };
+  for (const { event, data = '' } of blocks) {
+    if (event === 'gap') recordGap(reader, data);
+    else if (event === undefined) reader.text += data;
+  }
+  run.laterReaders[node.name] = reader;
 }
 
 function write(world, run, number, count) {
