@@ -219,11 +219,17 @@ void Appender::waitBriefly(const Identity& event, std::function<void()> done) {
     (is_confirmed ? shared_.counters.brief_confirmed : shared_.counters.brief_skipped).add();
     return done();
   }
-  brief_waits_.add(event, [this, event, done = std::move(done)](const Result<void>& /*confirmed*/) {
-    const bool timed_out = !brief_waits_.isConfirmed(event);
-    (timed_out ? shared_.counters.brief_timeout : shared_.counters.brief_confirmed).add();
-    // Peers report on other nodes' events only periodically, so a timeout for one of those does not indicate lag.
-    if (timed_out && event.origin == shared_.journal.tag()) shared_.peers.noteOverdue(event.number);
+  const auto deadline = loop_.now() + PeerWaits::kBriefTimeout;
+  brief_waits_.add(event, [this, event, deadline, done = std::move(done)](const Result<void>& /*confirmed*/) {
+    if (brief_waits_.isConfirmed(event)) {
+      shared_.counters.brief_confirmed.add();
+    } else if (loop_.now() < deadline) {
+      shared_.counters.brief_skipped.add();
+    } else {
+      shared_.counters.brief_timeout.add();
+      // Peers report on other nodes' events only periodically, so a timeout for one of those does not indicate lag.
+      if (event.origin == shared_.journal.tag()) shared_.peers.noteOverdue(event.number);
+    }
     done();
   });
 }

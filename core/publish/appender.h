@@ -41,8 +41,8 @@ class Appender {
       : shared_(shared),
         loop_(loop),
         appended_(std::move(appended)),
-        waits_(shared, loop, PeerWaits::kTimeout),
-        brief_waits_(shared, loop, PeerWaits::kBriefTimeout) {}
+        waits_(shared, loop, PeerWaits::Kind::Full),
+        brief_waits_(shared, loop, PeerWaits::Kind::Brief) {}
 
   /// Returns Code::Unavailable if the node rejects events from `source` because it is starting, leaving, or waiting for
   /// an import. `append` makes the same check; this function lets a caller fail before doing any work.
@@ -72,9 +72,10 @@ class Appender {
   /// Waits for peers to confirm an event that was appended earlier, if `source` requires that. Calls `done` once:
   /// before returning if `isImmediate(source)`, and later otherwise. See PeerWaits::add for the errors.
   void confirm(const Identity& event, Source source, PeerWaits::Done done);
-  /// Gives peers up to PeerWaits::kBriefTimeout to receive `event`, so that the client's next request cannot overtake
-  /// it on another node. It never fails. After a timeout, no thread waits until peers have caught up, so that a hung
-  /// peer causes one delay. Calls `done` once, and before returning if there is nothing to wait for.
+  /// Gives peers up to PeerWaits::kBriefTimeout to receive `event`, so that it survives a crash of this node, and the
+  /// client's next request cannot overtake it on another node. It never fails. A peer that has timed out is ignored
+  /// until it has caught up, so that it causes one delay. Calls `done` once, and before returning if there is nothing
+  /// to wait for.
   void waitBriefly(const Identity& event, std::function<void()> done);
 
   /// Rebuilds a channel's run state from the event log, which must exist. Use it when the log may hold state that this

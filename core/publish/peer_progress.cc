@@ -13,6 +13,8 @@ void PeerProgress::follow(Bus& bus, bool at_once, bool promised) {
     held_.emplace();
   }
   if (at_once) subscribe(bus);
+  subscriptions_.push_back(
+      bus.subscribe<ReachChanged>([this](const ReachChanged& reach) { is_cut_off_.store(reach.cut_off); }));
   subscriptions_.push_back(bus.subscribe<LinkChanged>([this, &bus, promised](const LinkChanged& link) {
     if (link.state != LinkChanged::State::Connected) return;
     subscribe(bus);
@@ -25,6 +27,11 @@ void PeerProgress::subscribe(Bus& bus) {
   subscriptions_.push_back(bus.subscribe<PeersAcknowledged>([this](const PeersAcknowledged& message) {
     acknowledged_.store(message.position);
     reported_.store(true);
+    notify();
+  }));
+  subscriptions_.push_back(bus.subscribe<HealthyPeersAcknowledged>([this](const HealthyPeersAcknowledged& message) {
+    healthy_acknowledged_.store(message.position);
+    reports_health_.store(true);
     notify();
   }));
   subscriptions_.push_back(bus.subscribe<PeersHold>([this](const PeersHold& message) {

@@ -29,20 +29,28 @@ class PeerProgress {
   [[nodiscard]] bool isReported() const { return reported_.load(); }
   /// Returns the position up to which all connected peers have this node's events. [any]
   [[nodiscard]] const std::atomic<std::uint64_t>& acknowledged() const { return acknowledged_; }
+  /// Returns the position last reported for the peers that respond in time. It can be below `acknowledged`. [any]
+  [[nodiscard]] std::uint64_t healthyAcknowledged() const { return healthy_acknowledged_.load(); }
   /// Returns true if all connected peers have `event`, which originated on another node. Before the first report,
   /// returns false if the transport promises reports, and true otherwise, because none may ever arrive. [any]
   [[nodiscard]] bool holds(const Identity& event) const;
   /// Records that peers did not confirm this node's event `number` before Appender::waitBriefly timed out. [any]
   void noteOverdue(std::uint64_t number) { overdue_.store(number); }
-  /// Returns true while a peer lacks the event that was last passed to `noteOverdue`. [any]
-  [[nodiscard]] bool isLagging() const { return acknowledged_.load() < overdue_.load(); }
+  /// Returns true while a peer lacks the event that was last passed to `noteOverdue`. Always false if the transport
+  /// detects slow peers itself (HealthyPeersAcknowledged). [any]
+  [[nodiscard]] bool isLagging() const { return !reports_health_.load() && acknowledged_.load() < overdue_.load(); }
+  /// Returns true if this node has peers, but none of them reads its events (ReachChanged). [any]
+  [[nodiscard]] bool isCutOff() const { return is_cut_off_.load(); }
 
  private:
   void subscribe(Bus& bus);
   void notify() const;
 
   std::atomic<bool> reported_{false};
+  std::atomic<bool> reports_health_{false};
+  std::atomic<bool> is_cut_off_{false};
   std::atomic<std::uint64_t> acknowledged_{0};
+  std::atomic<std::uint64_t> healthy_acknowledged_{0};
   std::atomic<std::uint64_t> overdue_{0};
   mutable std::mutex mutex_;
   /// The version vector of the events that all connected peers have. Guarded by `mutex_`.

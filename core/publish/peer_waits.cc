@@ -15,7 +15,7 @@ constexpr const char* kUnread =
 
 }  // namespace
 
-PeerWaits::PeerWaits(Shared& shared, Loop& loop, Duration timeout) : shared_(shared), loop_(loop), timeout_(timeout) {
+PeerWaits::PeerWaits(Shared& shared, Loop& loop, Kind kind) : shared_(shared), loop_(loop), kind_(kind) {
   shared.peers.watch([this] {
     if (waiting_.load()) settleSoon();
   });
@@ -24,9 +24,10 @@ PeerWaits::PeerWaits(Shared& shared, Loop& loop, Duration timeout) : shared_(sha
 void PeerWaits::add(const Identity& event, Done done) {
   const bool is_newest =
       event.origin == shared_.journal.tag() && (in_order_.empty() || in_order_.back().event.number <= event.number);
-  (is_newest ? in_order_ : repeats_).push_back({event, loop_.now() + timeout_, std::move(done)});
+  const auto timeout = kind_ == Kind::Brief ? kBriefTimeout : kTimeout;
+  (is_newest ? in_order_ : repeats_).push_back({event, loop_.now() + timeout, std::move(done)});
   waiting_.store(true);
-  if (!timer_.active() || isConfirmed(event)) settleSoon();
+  if (!timer_.active() || isSatisfied(event)) settleSoon();
 }
 
 void PeerWaits::settleSoon() {
@@ -36,6 +37,11 @@ void PeerWaits::settleSoon() {
 bool PeerWaits::isConfirmed(const Identity& event) const {
   if (event.origin != shared_.journal.tag()) return shared_.peers.holds(event);
   return event.number <= shared_.peers.acknowledged().load();
+}
+
+bool PeerWaits::isSatisfied(const Identity& event) const {
+  const bool ignores_overdue = kind_ == Kind::Brief && event.origin == shared_.journal.tag();
+  return isConfirmed(event) || (ignores_overdue && event.number <= shared_.peers.healthyAcknowledged());
 }
 
 void PeerWaits::startTimer() {
@@ -50,7 +56,7 @@ void PeerWaits::startTimer() {
 
 void PeerWaits::settle() {
   posted_.store(false);
-  const auto is_over = [this](const Wait& wait) { return isConfirmed(wait.event) || wait.until <= loop_.now(); };
+  const auto is_over = [this](const Wait& wait) { return isSatisfied(wait.event) || wait.until <= loop_.now(); };
   std::vector<Wait> over;
   for (; !in_order_.empty() && is_over(in_order_.front()); in_order_.pop_front()) {
     over.push_back(std::move(in_order_.front()));

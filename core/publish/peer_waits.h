@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <deque>
 #include <functional>
 
@@ -17,9 +18,13 @@ class PeerWaits {
   static constexpr Duration kTimeout{10'000};
   static constexpr Duration kBriefTimeout{500};
   using Done = std::function<void(const Result<void>& confirmed)>;
+  enum class Kind : std::uint8_t {
+    Full,   ///< waits up to kTimeout
+    Brief,  ///< waits up to kBriefTimeout, and ends early if only overdue peers lack the event
+  };
 
   /// Construct it before the threads start.
-  PeerWaits(Shared& shared, Loop& loop, Duration timeout);
+  PeerWaits(Shared& shared, Loop& loop, Kind kind);
 
   /// Waits until all connected peers have `event`, then calls `done` once, in a later iteration of the loop. Reports
   /// Code::Unavailable if a peer has not confirmed the event within the timeout, or lagged so far that it may have a
@@ -35,13 +40,14 @@ class PeerWaits {
     Done done;
   };
 
+  [[nodiscard]] bool isSatisfied(const Identity& event) const;
   void settleSoon();
   void settle();
   void startTimer();
 
   const Shared& shared_;
   Loop& loop_;
-  const Duration timeout_;
+  const Kind kind_;
   std::deque<Wait> in_order_;  ///< new events of this node, in ascending order of number
   std::deque<Wait> repeats_;   ///< older events, and events of other nodes
   std::atomic<bool> waiting_{false};

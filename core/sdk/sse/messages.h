@@ -263,6 +263,15 @@ struct PeersAcknowledged {
   std::uint64_t position = 0;
 };
 
+/// Like PeersAcknowledged, but ignores peers that take more than 500 ms to acknowledge events. Brief waits use the
+/// higher of the two positions, so one slow peer does not affect the others. A transport that supports this message
+/// publishes it once at the start, and then at least whenever its position is the higher one. Without it, the node
+/// skips all brief waits while any peer lags. Published by: transports, after PeersAcknowledged. For: publishers.
+struct HealthyPeersAcknowledged {
+  static constexpr std::string_view kTopic = "transport.healthy_acknowledged/1";
+  std::uint64_t position = 0;
+};
+
 /// Whether there are nodes that read this one's events before and do not now, and have not left: they have to come back
 /// to get what they lack. Published by: transports, each time it changes and where somebody wants it. For: the kernel,
 /// which lets them in while the node drains.

@@ -105,6 +105,7 @@ void Outbound::wanted() {
 
 void Outbound::pump() {
   if (!feeding()) return;
+  acked_position_ = acknowledged();  // keeps that position from falling when the next events are sent
   while (link_.open() && link_.pending() == 0) {
     const auto batch = feed_->next();
     if (!batch) break;

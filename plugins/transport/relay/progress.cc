@@ -1,6 +1,7 @@
 #include "transport/relay/progress.h"
 
 #include <algorithm>
+#include <chrono>
 
 namespace sse::relay {
 namespace {
@@ -131,9 +132,33 @@ void Progress::tellAcknowledged() {
     if (leaving && member->poster() != nullptr) least = std::min(least, member->poster()->reached());
   }
   if (for_absent) least = absentees_.least(least);
-  if (acknowledged_ && (least == *acknowledged_ || (least < *acknowledged_ && !hub_.draining()))) return;
-  acknowledged_ = least;
-  hub_.host.bus().publish(PeersAcknowledged{least});
+  if (!acknowledged_ || least > *acknowledged_ || (least < *acknowledged_ && hub_.draining())) {
+    acknowledged_ = least;
+    hub_.host.bus().publish(PeersAcknowledged{least});
+  }
+  reportHealthyPeers(*acknowledged_, now);
+}
+
+/// `confirmed` is the position that was last reported for all peers.
+void Progress::reportHealthyPeers(std::uint64_t confirmed, Clock::time_point now) {
+  if (!hub_.host.bus().wanted(HealthyPeersAcknowledged::kTopic)) return;
+  for (const auto& link : links_.outbound) {
+    if (link->feeding()) health_.note(link->peer().tag, link->acknowledged());
+    if (link->isJoining(now)) health_.note(link->peer().tag, 0);
+  }
+  for (const auto& [key, member] : links_.members) {
+    if (member->awaited(now)) health_.note(member->peer().tag, 0);
+  }
+  const auto report = health_.update(confirmed, newest_, now);
+  if (report.deadline && !health_timer_.active()) {
+    health_timer_ = hub_.host.loop().after(std::chrono::ceil<Duration>(*report.deadline - now), [this] {
+      health_timer_.cancel();
+      tellAcknowledged();
+    });
+  }
+  if (healthy_acknowledged_ && report.position <= std::max(confirmed, *healthy_acknowledged_)) return;
+  healthy_acknowledged_ = report.position;
+  hub_.host.bus().publish(HealthyPeersAcknowledged{report.position});
 }
 
 /// A peer's checkpoints arrive only on an inbound link. If a peer reads from this node but has no such link, this node

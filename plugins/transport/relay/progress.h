@@ -9,6 +9,7 @@
 #include "transport/relay/absentees.h"
 #include "transport/relay/hub.h"
 #include "transport/relay/links.h"
+#include "transport/relay/peer_health.h"
 
 namespace sse::relay {
 
@@ -24,6 +25,8 @@ class Progress {
  public:
   Progress(Hub& hub, const Links& links) : hub_(hub), links_(links) {}
 
+  /// Records the position of the newest event that was published on this node.
+  void published(std::uint64_t position) { newest_ = position; }
   /// Records that the peer of `link` has started reading this node's events.
   void feeding(const Outbound& link);
   /// Records that the peer of `link` has stopped reading this node's events.
@@ -35,7 +38,7 @@ class Progress {
   void left(const Tag& tag);
 
   /// Reports whether this node is cut off from all peers (ReachChanged), and up to which position the peers have
-  /// acknowledged its events (PeersAcknowledged). Each is published only if it has changed.
+  /// acknowledged its events (PeersAcknowledged, HealthyPeersAcknowledged). Each is published only if it has changed.
   void tellAcknowledged();
   /// Reports which events all connected peers have (PeersHold), if that has changed. Call it when a link comes up,
   /// because the last report did not cover that peer.
@@ -58,15 +61,20 @@ class Progress {
   [[nodiscard]] bool misses() const;
   [[nodiscard]] bool keptElsewhere(std::uint64_t position) const;
   void reportReach();
+  void reportHealthyPeers(std::uint64_t confirmed, Clock::time_point now);
   void tellLag(Clock::time_point now);
 
   Hub& hub_;
   const Links& links_;
   Absentees absentees_;
+  PeerHealth health_;
+  Registration health_timer_;
+  std::uint64_t newest_ = 0;                 ///< see `published`
   std::optional<std::uint64_t> cut_off_at_;  ///< the journal's head when this node last had no reading peer
   bool lost_reader_ = false;                 ///< a peer that used to read was missing while this node was cut off
   // The values that were reported last.
   std::optional<std::uint64_t> acknowledged_;
+  std::optional<std::uint64_t> healthy_acknowledged_;
   std::optional<std::vector<Identity>> held_;
   std::optional<bool> missing_;
   std::pair<std::uint64_t, std::uint64_t> fed_;

@@ -162,7 +162,10 @@ void Peers::followJournal() {
   if (needed == appends_.active()) return;
   appends_.cancel();
   if (!needed) return;
-  appends_ = hub_.host.bus().subscribe<EventsAppended>([this](const EventsAppended&) { appended(); });
+  appends_ = hub_.host.bus().subscribe<EventsAppended>([this](const EventsAppended& message) {
+    progress_.published(message.head);
+    appended();
+  });
   appended();
 }
 

@@ -203,3 +203,20 @@ TEST_CASE("a transport that promises reports is waited for from its first link o
   gate.say(LinkChanged{.key = {}, .name = {}, .state = LinkChanged::State::Connected, .reason = {}});
   CHECK(gate.appender.hasPeers());
 }
+
+TEST_CASE("after a timeout, brief waits are skipped only if the transport does not report its healthy peers") {
+  for (const bool reports_health : {false, true}) {
+    Gate gate(Way::Peers);
+    if (reports_health) gate.say(HealthyPeersAcknowledged{0});
+    int completed = 0;
+    gate.appender.waitBriefly({gate.book.journal.tag(), 1}, [&] { ++completed; });
+    gate.loop.run();
+    gate.loop.advance(publish::PeerWaits::kBriefTimeout);
+    CHECK(completed == 1);
+    gate.appender.waitBriefly({gate.book.journal.tag(), 2}, [&] { ++completed; });
+    gate.loop.run();
+    CHECK(completed == (reports_health ? 1 : 2));
+    gate.say(HealthyPeersAcknowledged{2});
+    CHECK(completed == 2);
+  }
+}
