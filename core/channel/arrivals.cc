@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "channel/runs/posted_events.h"
+
 namespace sse::channel {
 namespace {
 
@@ -73,6 +75,14 @@ bool Arrivals::hasCome(const Identity& event) const {
   return held_epochs_.knows(event.origin) || journal_.history().hasHad(event);
 }
 
+std::optional<Identity> Arrivals::missingBefore(const EventView& event) const {
+  const auto is_missing = [&](const Identity& id) { return id.origin != event.id.origin && !hasCome(id); };
+  if (const auto after = predecessorOf(event.idempotency); is_missing(after)) return after;
+  const auto posted = PostedEvents::decode(postedOf(event.idempotency));
+  const auto missing = std::ranges::find_if(posted.newest, is_missing);
+  return missing != posted.newest.end() ? std::optional(*missing) : std::nullopt;
+}
+
 /// Calls `pass` for the events that are in order. An event whose predecessor has not arrived is queued in `lines_`, as
 /// are all later events of its epoch.
 void Arrivals::lineUp(std::span<const EventView> events, Turn& turn) {
@@ -81,11 +91,15 @@ void Arrivals::lineUp(std::span<const EventView> events, Turn& turn) {
     const auto& event = events[i];
     auto line = lines_.find(event.id.origin);
     const auto after = predecessorOf(event.idempotency);
-    if (line == lines_.end() && (after.number == 0 || after.origin == event.id.origin)) continue;
+    const bool follows_other_epoch = after.number != 0 && after.origin != event.id.origin;
+    if (line == lines_.end() && !follows_other_epoch && postedOf(event.idempotency).empty()) continue;
     pass(events.subspan(begin, i - begin), turn);
     begin = i;
-    if (line == lines_.end() && hasCome(after)) continue;
-    if (line == lines_.end()) line = lines_.emplace(event.id.origin, Line{after, turn.now_us + kLongestWaitUs}).first;
+    if (line == lines_.end()) {
+      const auto missing = missingBefore(event);
+      if (!missing) continue;
+      line = lines_.emplace(event.id.origin, Line{*missing, turn.now_us + kLongestWaitUs}).first;
+    }
     line->second.bytes += line->second.entries.emplace_back(Entry::make(event))->footprint();
     line->second.came_us.push_back(turn.now_us);
     ++begin;
@@ -103,14 +117,15 @@ void Arrivals::passLines(Turn& turn) {
     const Tag epoch = due->first;
     const Line line = std::move(lines_.extract(due).mapped());
     const Loss loss{std::string(line.entries.front()->channel()), line.awaited, 0, true};
-    if (!hasCome(line.awaited)) turn.taken.gaps += journal_.appendLosses({&loss, 1}, !turn.serving, turn.now_us);
+    const bool gives_up = !hasCome(line.awaited);
+    if (gives_up) turn.taken.gaps += journal_.appendLosses({&loss, 1}, !turn.serving, turn.now_us);
     std::vector<EventView> events;
     events.reserve(line.entries.size());
     for (std::size_t i = 0; i < line.entries.size(); ++i) {
       events.push_back(olderBy(turn.now_us - line.came_us[i], line.entries[i]->view()));
     }
-    pass(std::span(events).first(1), turn);
-    lineUp(std::span(events).subspan(1), turn);
+    if (gives_up) pass(std::span(events).first(1), turn);
+    lineUp(std::span(events).subspan(gives_up ? 1 : 0), turn);
     if (line.reached != 0) caught({{epoch, line.reached}}, turn.now_us);
   }
 }

@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
@@ -30,7 +31,8 @@ namespace sse::channel {
 /// This class also keeps a run's chunks in order when its writer moves from node a to node b. The writer's first mark
 /// on b names the channel's newest chunk that b had (WriterMark::after). Until that chunk arrives here, the mark and
 /// all later events from b wait. After kLongestWaitUs, the channel's readers receive a `gap` instead. Events from an
-/// event log never wait, because the log has ordered them.
+/// event log never wait, because the log has ordered them. A `done` End also waits for the events that were posted to
+/// its run (PostedEvents).
 ///
 /// Owned by the node's replica, and used on the control thread.
 class Arrivals {
@@ -74,6 +76,8 @@ class Arrivals {
   void pass(std::span<const EventView> events, Turn& turn);
   void passLines(Turn& turn);
   [[nodiscard]] bool hasCome(const Identity& event) const;
+  /// Returns an event of another epoch that must precede `event` and has not arrived, if there is one.
+  [[nodiscard]] std::optional<Identity> missingBefore(const EventView& event) const;
   /// Passes each series of consecutive live items to `add`, and buffers the late ones.
   template <typename Item, typename Add>
   void sort(std::span<const Item> items, bool serving, std::int64_t now_us, const Add& add);

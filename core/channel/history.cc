@@ -21,11 +21,11 @@ bool hasRight(const Entry& entry, const ChannelSet* rights) {
   return found;
 }
 
-/// Returns true if `entry` was clearly published before an event of `log` that was lost before this node copied the
+/// Returns true if `entry` may have been published before an event of `log` that was lost before this node copied the
 /// history. Publish times are only estimates, so the result is false if the event numbers show that no lost event is
 /// newer.
 bool isOlderThanLoss(const Entry& entry, const StoredLog& log) {
-  if (log.extra().loss.unplaced_at <= entry.publishedAt() + kOrderToleranceUs) return false;
+  if (log.extra().loss.unplaced_at <= entry.publishedAt() - kOrderToleranceUs) return false;
   const auto may_be_later = [&id = entry.identity()](const Identity& lost) {
     return lost.origin != id.origin || lost.number > id.number;
   };

@@ -173,6 +173,11 @@ std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState
     return Rejection{
         takenNoMore("channel: it is managed by a protocol plugin; write to it through that protocol's API")};
   if (body != nullptr && !body->complete && (run.ended() || body != &run.body)) return Rejection{whyClosed(run)};
+  // The run may continue on the other side of a partition. Beginning it again here would repeat its text.
+  if (config_.resumes && body == nullptr && !run.growing() && !run.deleted && appender_.shared().peers.isCutOff()) {
+    return Rejection{
+        tryAgain("channel: this node does not know the run and cannot reach its peers; retry on another node")};
+  }
   if (body == nullptr && run.ended() && !config_.renews) {
     return Rejection{takenNoMore("channel: it has ended; to start a new run, add ?new=true"), Conflict::NewRequired};
   }

@@ -122,7 +122,9 @@ WriterMark writerMarkOf(const StoredMark& stored) {
     mark.digest = third;
   }
   if (mark.step == Step::End) {
-    mark.ended_ms = parseNumber<std::int64_t>(stored.text).value_or(0);
+    const auto space = stored.text.find(' ');
+    mark.ended_ms = parseNumber<std::int64_t>(stored.text.substr(0, space)).value_or(0);
+    if (space != std::string_view::npos) mark.posted = stored.text.substr(space + 1);
   } else {
     mark.about = stored.text;
   }
@@ -181,6 +183,13 @@ Identity predecessorOf(std::string_view idempotency) {
   return stepOf(idempotency) == Step::None ? Identity() : parseStored(idempotency).after;
 }
 
+std::string_view postedOf(std::string_view idempotency) {
+  if (stepOf(idempotency) != Step::End) return {};
+  const auto mark = parseMark(idempotency);
+  const auto* end = std::get_if<WriterMark>(&mark);
+  return end != nullptr ? end->posted : std::string_view();
+}
+
 std::int64_t ageUsOfEnd(std::string_view idempotency) {
   const auto mark = parseMark(idempotency);
   const auto* end = std::get_if<WriterMark>(&mark);
@@ -203,8 +212,9 @@ EntryRef entryOf(std::string_view channel, const WriterMark& mark, std::string_v
                     .after = mark.after,
                     .text = mark.about};
   if (mark.step == Step::End) {
-    const auto time = std::to_string(mark.ended_ms != 0 ? mark.ended_ms : base::unixMilliseconds());
-    stored.text = time;
+    auto text = std::to_string(mark.ended_ms != 0 ? mark.ended_ms : base::unixMilliseconds());
+    if (!mark.posted.empty()) text.append(" ").append(mark.posted);
+    stored.text = text;
     const auto lines = endLines(channel, mark.failed ? Ending::Lost : mark.ending, data.value_or(""));
     return entryWithBody(channel, stored, EventKind::Channel, lines);
   }

@@ -75,6 +75,7 @@ struct WriterMark {
   /// True for an End requested with `?end=lost`. With the relay, a later mark can reopen a run that timed out
   /// (Ending::Lost). A requested End must be final, so its `ending` is Stopped, but readers see the reason `lost`.
   bool failed = false;
+  std::string_view posted = {};  ///< `done` End with the relay only: encoded PostedEvents, or empty if there are none
 
   /// Identifies the body. All requests that send the same body under one Idempotency-Key share this name.
   [[nodiscard]] std::uint64_t bodyName() const { return key != 0 ? key : writer; }
@@ -137,6 +138,9 @@ inline constexpr std::size_t kShortestMark = 83;  ///< minimum size of an encode
 /// Returns the event that must precede the event with this EventView::idempotency field. Its number is 0 if there is
 /// none.
 [[nodiscard]] Identity predecessorOf(std::string_view idempotency);
+
+/// Returns WriterMark::posted for this EventView::idempotency field, or an empty string if it is not a writer's End.
+[[nodiscard]] std::string_view postedOf(std::string_view idempotency);
 
 /// Returns the age in microseconds of the End with this EventView::idempotency field, or 0 if the mark records no time.
 /// The result is subject to clock skew between the node that created the End and this one.

@@ -27,6 +27,16 @@ EntryRef trimmed(const Entry& piece, WriterMark mark, const Body& body) {
   return Entry::make(event);
 }
 
+/// Returns a copy of a `done` End that states which events were posted to its run.
+EntryRef withPostedEvents(const Entry& end, WriterMark mark, const PostedEvents& posted) {
+  const auto encoded = posted.encode();
+  mark.posted = encoded;
+  const auto marked = entryOf(end.channel(), mark);
+  auto event = end.view();
+  event.idempotency = marked->idempotency();
+  return Entry::make(event);
+}
+
 /// With the relay, returns true if `mark` was in flight when its run was deleted, and this node has never seen the run.
 /// A new run would start with a Begin, unless this node has missed events since the deletion.
 bool isOfDeletedRun(const StoredLog& log, const WriterMark& mark, std::uint64_t loss_anywhere) {
@@ -222,6 +232,8 @@ Admitted MarkIntake::admitFromRelay(StoredLog& log, const WriterMark& mark, Entr
   const bool refused = own && !run_state.relay.admitsOwn(run, mark, verdict);
   if (refused || !verdict.accepted) ++retention_.runs.left_out;
   if (refused) return Admitted::Rejected;
+  const PostedEvents& posted = run_state.relay.posted();
+  if (own && mark.ending == Ending::Done && posted.count > 0) entry = withPostedEvents(*entry, mark, posted);
   const bool doubted = !run.begun() && arrival.now_us + entry->publishedAt() < log.extra().doubt_until;
   // The mark revokes a `lost` End of a run whose chunks this node has never seen. A reader that resumed here at that
   // End may already have the bytes that follow, so it needs a gap.
@@ -271,6 +283,7 @@ void MarkIntake::append(StoredLog& log, Entry& entry, const Arrival& arrival) {
 void MarkIntake::keepAlive(StoredLog& log, const Entry& entry, const Arrival& arrival) {
   LocalRunState& run_state = *log.growth;
   Run& run = run_state.run;
+  if (!names_.followsLog() && entry.history()) run_state.relay.notePosted(arrival.identity);
   // An event that is clearly older than the run's latest activity was delayed by a network partition, and must not
   // restart the writer timeout. The event's node may have declared the run lost during the partition, with an End that
   // names this event as the last activity. If the event became Run::touched_id, RelayRules would accept that stale End.

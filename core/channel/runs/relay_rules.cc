@@ -68,8 +68,16 @@ bool RelayRules::hasOtherPast(const Run& run, const WriterMark& mark) const {
 
 Verdict RelayRules::validate(const Run& run, const WriterMark& mark) const {
   if (run.edited || (run.deleted && mark.run <= run.id)) return {};
-  if (mark.endsFromOutside()) return validateEnd(run, mark);
-  return isOfNewestBody(run, mark) ? validateNewestBody(run, mark) : validateOtherBody(run, mark);
+  Verdict verdict;
+  if (mark.endsFromOutside()) {
+    verdict = validateEnd(run, mark);
+  } else {
+    verdict = isOfNewestBody(run, mark) ? validateNewestBody(run, mark) : validateOtherBody(run, mark);
+  }
+  // Without the Begin, this node's count is incomplete, and its readers have already received a gap.
+  const bool has_counts = verdict.accepted && run.whole && !mark.posted.empty();
+  if (has_counts && PostedEvents::decode(mark.posted).count > posted_.count) verdict.gap = true;
+  return verdict;
 }
 
 Verdict RelayRules::validateEnd(const Run& run, const WriterMark& mark) const {
@@ -132,6 +140,7 @@ void RelayRules::accept(Run& run, const WriterMark& mark, const Stamped& stamped
   if (next_body && !of_run) {
     run.begin(mark.run, stamped, mark.step == Step::Begin && followsRun(run, mark));
     first_id_ = mark.run;
+    posted_ = {};
     renews_ = mark.basis.renews || (mark.step == Step::Begin && mark.basis.found == Basis::Found::Unsaid);
     // The entry has not been appended yet, so its publish time is still relative to now.
     begun_us_ = now_us + stamped.entry->publishedAt();

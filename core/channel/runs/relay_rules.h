@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "channel/runs/mark.h"
+#include "channel/runs/posted_events.h"
 #include "channel/runs/run.h"
 
 namespace sse::channel {
@@ -25,6 +26,7 @@ namespace sse::channel {
 /// 3. A complete body never begins again.
 /// 4. A `lost` End is accepted only if this node has seen no activity since the event that the End names. A later mark
 ///    revokes it.
+/// 5. A `done` End is preceded by a gap if its node had more posted events in the run than this node (PostedEvents).
 ///
 /// The class also records where this node may have diverged from other nodes. Runs::place uses that to resume readers
 /// that arrive from another node.
@@ -46,6 +48,10 @@ class RelayRules {
   void apply(Run& run, const WriterMark& mark, Verdict verdict, const Stamped& stamped, std::int64_t now_us);
   /// Records that other nodes may deliver something different from this node at `position`.
   void noteFork(std::uint64_t position) { fork_ = position; }
+  /// Records that an event without a mark was added to the channel.
+  void notePosted(const Identity& event) { posted_.add(event); }
+  /// Returns the events that were posted since the newest run began.
+  [[nodiscard]] const PostedEvents& posted() const { return posted_; }
 
   /// Returns the newest position at which this node rejected, trimmed or missed something that other nodes may have
   /// delivered, or 0 if there is none.
@@ -70,6 +76,7 @@ class RelayRules {
   std::uint64_t first_id_ = 0;  ///< the run's original number; a body begun on two nodes gives the run a second one
   Rank rank_;                   ///< lowest rank among the marks of the newest body
   std::uint64_t follows_ = 0;   ///< name of the preceding body, according to the newest body's first mark on this node
+  PostedEvents posted_;
   bool renews_ = false;
   std::int64_t begun_us_ = 0;
   std::uint64_t fork_ = 0;

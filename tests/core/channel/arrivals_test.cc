@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "channel/runs/posted_events.h"
 #include "core/channel/book.h"
 #include "sse/channel_pattern.h"
 
@@ -241,5 +242,43 @@ TEST_CASE_FIXTURE(Meeting, "a loss in copied history is later than the events th
     CHECK_FALSE(history.lostLater(log, 2));
     CHECK(history.lostInBetween(log, 0));
     CHECK_FALSE(history.lostInBetween(log, 1));
+  }
+}
+
+TEST_CASE_FIXTURE(Meeting, "a loss of another node's event at about the same time counts as later") {
+  serving = false;
+  loss({"a", {kFar, 8}, kOld});
+  event({kPeer, 1}, kOld + 100);
+  event({kPeer, 2}, kOld - 100);
+  event({kPeer, 3}, kOld - 300);
+  caught();
+  const Log* log = book.join("a");
+  CHECK(book.journal.history().lostLater(log, 1));
+  CHECK(book.journal.history().lostLater(log, 2));
+  CHECK_FALSE(book.journal.history().lostLater(log, 3));
+}
+
+TEST_CASE_FIXTURE(Meeting, "an End waits for the posted events of every node, and then reports missing ones") {
+  const auto receive = [this](const WriterMark& mark, std::uint64_t number) {
+    const auto entry = entryOf("a", mark);
+    auto view = entry->view();
+    view.id = {kPeer, number};
+    view.age_ms = 0;
+    arrivals.take({}, {&view, 1}, true, book.now);
+  };
+  const Identity first{kFar, 7};
+  const Identity second{Tag{'z'}, 8};
+  const auto posted = PostedEvents{2, {first, second}}.encode();
+  receive({.step = Step::Begin, .run = 1, .writer = 1, .count = 1, .timeout_ms = 60'000}, 1);
+  receive({.step = Step::End, .ending = Ending::Done, .run = 1, .posted = posted}, 2);
+  event(first, 0);
+  CHECK(arrivals.waiting() == 1);
+  SUBCASE("the last event arrives") {
+    event(second, 0);
+    CHECK(live() == "7 8 2");
+  }
+  SUBCASE("it never arrives") {
+    arrivals.tick(true, book.now + Arrivals::kLongestWaitUs);
+    CHECK(live() == "7 gap 2");
   }
 }
