@@ -40,7 +40,7 @@ struct Limits {
   std::size_t burst = 64;                 ///< backlogs that channels may hold at once until readers and peers have them
   std::int64_t burst_us = 3'000'000;      ///< how long readers are given for that
   std::size_t channels = 1'000'000;       ///< at a time
-  std::size_t growing_bytes = 16 << 20;   ///< per channel that has begun to grow, in place of its history
+  std::size_t growing_bytes = 64 << 20;   ///< per channel that has begun to grow, in place of its history
   std::int64_t ended_ms = 86'400'000;     ///< how long the name of an ended channel is kept
   std::size_t ended_names = 100'000;      ///< at a time
   std::size_t state_budget = 256 << 20;   ///< for RunCounts::state_bytes

@@ -39,7 +39,7 @@ inline constexpr std::array kOptions = std::to_array<Option>({
      .reload = true},
     {.key = "grow.max_bytes",
      .type = OptionType::Size,
-     .default_text = "16MiB",
+     .default_text = "64MiB",
      .help =
          "memory limit for the events of one run; applies to runs instead of history.max_events and history.max_bytes",
      .min = 1 << 10,

@@ -95,6 +95,7 @@ struct Losses {
   std::int64_t budget_age_us = 0;  ///< how long the last of `by_budget` had been here
   std::uint64_t channels = 0;      ///< forgotten for others to have room: limits.channels
   std::uint64_t by_growth = 0;     ///< entries: grow.max_bytes
+  std::uint64_t of_long_runs = 0;  ///< of `by_growth`, those of a channel's newest run, unless it consists of Edits
   std::uint64_t views = 0;         ///< views without readers that were forgotten for new ones
   std::uint64_t untried = 0;       ///< matches for which MatchTime had no time
   std::uint64_t names = 0;         ///< ended channels forgotten because of grow.max_ended

@@ -259,6 +259,8 @@ std::size_t Retention::enforce(StoredLog& log, std::size_t most) {
       swollen_.insert(&log);
       break;
     }
+    const Run* run = log.run();
+    if (run != nullptr && !run->edited && log.at(0)->position() >= run->start) ++losses_.of_long_runs;
     evictOldest(log);
     ++(log.run() != nullptr ? losses_.by_growth : losses_.by_channel);
   }

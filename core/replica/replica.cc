@@ -24,6 +24,13 @@ Duration checkpointAge(const channel::Limits& limits) {
   return longest;
 }
 
+constexpr const char* kRunOverBudget =
+    "history.budget or the memory limit evicted the beginning of an open run, so clients that reload it receive a "
+    "gap; raise history.budget, give the node more memory, or give runs a shorter ttl";
+constexpr const char* kRunTooLong =
+    "a run exceeded grow.max_bytes and its beginning was evicted, so clients that reload it receive a gap; raise "
+    "grow.max_bytes, or write smaller chunks";
+
 }  // namespace
 
 Replica::Replica(Parts parts)
@@ -42,7 +49,7 @@ Replica::Replica(Parts parts)
           "sse_cluster_waiting_events",
           "events from other nodes that are waiting for earlier chunks of a run whose writer changed nodes")),
       cut_(parts_.metrics.counter("sse_channel_runs_cut_total",
-                                  "chunks that history.budget evicted while their run was still open")),
+                                  "chunks of runs that were evicted early, by history.budget or grow.max_bytes")),
       fills_(parts_.bus, journal_,
              {[this](const PeerEvents& message) { onEvents(message); },
               [this](const PeerCaught& message) { onCaughtUp(message); }}),
@@ -136,14 +143,14 @@ void Replica::sweep() {
   metrics_.update(totals);
   if (const auto* values = journal_.values()) value_metrics_.update(values->totals());
   const auto cut = totals.lost.of_growing - std::exchange(cut_counted_, totals.lost.of_growing);
-  if (cut > 0 && !journal_.names().followsLog()) warnOfCutRuns(cut);
+  const auto too_long = totals.lost.of_long_runs - std::exchange(too_long_counted_, totals.lost.of_long_runs);
+  if (journal_.names().followsLog()) return;
+  if (cut > 0) warnOfCutRuns(cut, kRunOverBudget);
+  if (too_long > 0) warnOfCutRuns(too_long, kRunTooLong);
 }
 
-void Replica::warnOfCutRuns(std::uint64_t pieces) {
-  const std::string text =
-      "history.budget or the memory limit evicted the beginning of an open run, so clients that reload it receive a "
-      "gap; raise history.budget, give the node more memory, or give runs a shorter ttl";
-  cut_.add(pieces);
+void Replica::warnOfCutRuns(std::uint64_t chunks, const std::string& text) {
+  cut_.add(chunks);
   parts_.bus.publish(Warned{"runs-cut", text, ""});
   if (parts_.control.now() < log_cut_at_) return;
   log_cut_at_ = parts_.control.now() + std::chrono::minutes(1);

@@ -92,7 +92,7 @@ class Replica {
   [[nodiscard]] bool isStarting() const { return parts_.state.load() == publish::NodeState::Starting; }
   void awaitArrivals(std::function<void()> done, Duration timeout);
   void onEvents(const PeerEvents& message);
-  void warnOfCutRuns(std::uint64_t pieces);
+  void warnOfCutRuns(std::uint64_t chunks, const std::string& text);
   void noteDropped(const Identity& upto);
   void onCaughtUp(const PeerCaught& message);
   [[nodiscard]] std::int64_t nowUs() const;
@@ -110,6 +110,7 @@ class Replica {
   Gauge& waiting_;
   Counter& cut_;
   std::uint64_t cut_counted_ = 0;
+  std::uint64_t too_long_counted_ = 0;
   Clock::time_point log_cut_at_;  // earliest time for the next `runs-cut` log line
   std::set<Tag> doubtful_;        // epochs whose events the bus may have dropped; see noteDropped
   bool spoiled_ = false;          // the bus has dropped a part of the sync that is running

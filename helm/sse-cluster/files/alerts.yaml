@@ -446,7 +446,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is evicting the beginning of runs that are still in progress"
-          description: A page that reloads during a run, such as an LLM response, receives a gap. Increase history.budget or the node's memory, give runs a shorter ttl, or use a persistent transport.
+          description: A page that reloads during a run, such as an LLM response, receives a gap. The warning runs-cut names the limit. Increase grow.max_bytes, history.budget or the node's memory, give runs a shorter ttl, or use a persistent transport.
           runbook: docs/sizing.md#memory-for-answers
       - alert: SseClusterChannelsForgotten
         expr: increase(sse_channel_forgotten_total[15m]) > 0

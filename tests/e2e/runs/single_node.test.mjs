@@ -207,6 +207,16 @@ scenario('a run is kept beyond the history, up to grow.max_bytes', async (stage)
     const long = shown(await readAll(stage, node, '/subscribe/long', { lastEventId }));
     assert.deepEqual([long[0], ...long.slice(-2)], ['gap', '8999', '[done]']);
   }
+  await node.logged(/runs-cut.*grow\.max_bytes/);
+  assert.ok((await node.metric('sse_channel_runs_cut_total')) > 0);
+});
+
+scenario("by default, a run keeps 100,000 chunks of the size of OpenAI's", async (stage) => {
+  const node = await stage.node();
+  const channel = `runs/${'n'.repeat(60)}`;
+  const written = await put(node, `/publish/${channel}`, `data: ${'x'.repeat(320)}\n\n`.repeat(100_000), blocks);
+  assert.equal(written.events, 100_000);
+  assert.ok((await call(node, 'GET', `/channels/${channel}`)).json().events > 100_000);
 });
 
 scenario('an ended name outlives its events, up to grow.remember and grow.max_ended', async (stage) => {
