@@ -1,4 +1,4 @@
-// Measures what `?wait=brief` costs: publishes per second at one of three relay nodes, with and without the wait.
+// Measures what the brief wait costs: events per second at one of three relay nodes, with and without `?wait=journal`.
 // Usage: node bench/publish_wait.mjs [--baseline BINARY] [--quick]. It needs a build (or SSE_BINARY).
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { Stage, linked } from '../tests/harness/stage.mjs';
 import { hosts } from '../tests/harness/syncs.mjs';
 
 /** @typedef {{ title: string, url: string, waits: boolean }} Variant One column of the table. */
-/** @typedef {(variant: Variant, callers: number, seconds: number) => Promise<number>} Measure Publishes per second. */
+/** @typedef {(variant: Variant, callers: number, seconds: number) => Promise<number>} Measure Events per second. */
 
 const { values } = parseArgs({ options: { baseline: { type: 'string' }, quick: { type: 'boolean' } } });
 const rounds = values.quick ? 1 : 5;
@@ -34,8 +34,8 @@ async function startNodes(program) {
 /** @returns {Promise<Variant[]>} */
 async function startVariants() {
   const url = await startNodes();
-  const response = await fetch(`${url}/publish/check?wait=brief`, { method: 'POST', body: 'x' });
-  assert.deepEqual(Object.keys(await response.json()), ['id'], 'expected a build that supports ?wait=brief');
+  const response = await fetch(`${url}/publish/check?wait=journal`, { method: 'POST', body: 'x' });
+  assert.deepEqual(Object.keys(await response.json()), ['id'], 'expected a build that supports ?wait=journal');
   const variants = [
     { title: 'Wait on', url, waits: true },
     { title: 'Wait off', url, waits: false },
@@ -96,10 +96,12 @@ try {
   const script = join(root, 'bench/sdks/publisher');
   const publishers = {
     'Plain HTTP': startPublisher(process.execPath, [`${script}.mjs`, 'http']),
+    'Batches of 100': startPublisher(process.execPath, [`${script}.mjs`, 'batch']),
+    '32 pipelined requests': startPublisher(process.execPath, [`${script}.mjs`, 'pipeline']),
     'JavaScript SDK': startPublisher(process.execPath, [`${script}.mjs`, 'sdk']),
     'Python, `AsyncClient`': startPublisher(pythonFor(join(root, 'clients/test')), [`${script}.py`]),
   };
-  console.log(`Publishes per second: median (range) of ${rounds}. Each caller has a channel of its own.\n`);
+  console.log(`Events per second: median (range) of ${rounds}. Each caller has a channel of its own.\n`);
   const titles = ['Client', 'Callers', ...variants.map(({ title }) => title), 'On / off'];
   printRow(titles);
   printRow(titles.map(() => '---'));

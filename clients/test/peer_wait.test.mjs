@@ -1,4 +1,4 @@
-// The server SDKs send `?wait=brief` with publishes and removals, unless their option turns that off.
+// The server SDKs send `?wait=brief` with publishes and removals, or `?wait=journal` if their option turns it off.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -44,12 +44,15 @@ for (const [name, option, start] of sdks) {
     await callAll(libraryOf(stage, start), proxy, {});
     assert.deepEqual(records.splice(0), Array(3).fill({ wait: 'brief', ignored: undefined }));
     await callAll(libraryOf(stage, start), proxy, { [option]: false });
-    assert.deepEqual(records, Array(3).fill({ wait: null, ignored: undefined }));
+    assert.deepEqual(records, Array(3).fill({ wait: 'journal', ignored: undefined }));
   });
 
   released(
     `${name} publishes and removes at a released node without a warning`,
-    async (stage, release) => callAll(libraryOf(stage, start), await stage.node(config, release.options), {}),
+    async (stage, release) => {
+      const node = await stage.node(config, release.options);
+      for (const settings of [{}, { [option]: false }]) await callAll(libraryOf(stage, start), node, settings);
+    },
     { only: (release) => release.supports('values') },
   );
 }

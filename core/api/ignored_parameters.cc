@@ -50,16 +50,18 @@ bool hasParameter(std::string_view query, std::string_view name, std::string_vie
 
 std::vector<std::string> ignoredInWrite(std::string_view query, std::span<const std::string_view> known) {
   auto ignored = ignoredIn(query, known);
-  if (wantsBriefWait(query)) std::erase(ignored, "wait");
+  if (hasParameter(query, "wait", "brief") || hasParameter(query, "wait", "journal")) std::erase(ignored, "wait");
   return ignored;
 }
 
 }  // namespace
 
-bool wantsBriefWait(std::string_view query) { return hasParameter(query, "wait", "brief"); }
+bool wantsBriefWait(std::string_view query, bool by_default) {
+  return by_default ? !hasParameter(query, "wait", "journal") : hasParameter(query, "wait", "brief");
+}
 
 std::vector<std::string> ignoredByPublish(std::string_view query) {
-  if (query == "wait=brief") return {};  // the server SDKs send this query with every publish
+  if (query == "wait=brief" || query == "wait=journal") return {};  // the server SDKs send one with every publish
   auto ignored = ignoredInWrite(query, kOfPublishes);
   if (hasParameter(query, "end", "false")) std::erase(ignored, "end");
   return ignored;

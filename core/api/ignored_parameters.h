@@ -7,8 +7,9 @@
 /// Finds the query parameters that the node ignores, so that the response can report them. All functions: [any]
 namespace sse::api {
 
-/// Returns true if the query has `wait=brief`. Publish requests ignore any other value of `wait`.
-[[nodiscard]] bool wantsBriefWait(std::string_view query);
+/// Returns true for `wait=brief`, false for `wait=journal`, and otherwise `by_default`. Publish requests ignore any
+/// other value of `wait`.
+[[nodiscard]] bool wantsBriefWait(std::string_view query, bool by_default);
 
 /// For a publish request. For example, returns `event` for `?event=order&subscribers=true`.
 [[nodiscard]] std::vector<std::string> ignoredByPublish(std::string_view query);

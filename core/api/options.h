@@ -9,10 +9,11 @@ namespace sse::api {
 inline constexpr std::array kOptions = std::to_array<Option>({
     {.key = "publish.wait",
      .type = OptionType::String,
-     .default_text = "journal",
-     .help = "when a publish request returns: once this node has the event (journal), or once every connected peer has "
-             "it (peers); has no effect with a persistent transport",
-     .choices = "journal,peers"},
+     .default_text = "brief",
+     .help = "when a publish request returns: once this node has the event (journal), once the peers that respond "
+             "within 500 ms have it (brief), or once every connected peer has it (peers); has no effect with a "
+             "persistent transport",
+     .choices = "journal,brief,peers"},
     {.key = "auth.cookie",
      .type = OptionType::String,
      .default_text = "access_token",

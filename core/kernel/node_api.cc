@@ -44,6 +44,7 @@ void NodeApi::fill() {
   shared_.console = values.boolean("console.enabled");
   shared_.trusted_proxies = net::Networks::parse(values.list("http.trusted_proxies")).value();
   parts_.publishing.wait_for_peers = values.string("publish.wait") == "peers";
+  parts_.publishing.waits_briefly = values.string("publish.wait") == "brief";
   const setup::ChannelGroups groups(values);
   shared_.publish_rates.of_channel.set(groups.patterns(), groups.rates());
   shared_.offload = parts_.offload;

@@ -56,12 +56,13 @@ struct Counters {
 };
 
 /// State shared by the Appenders of all threads. Owned by the running node, and outlives the event loops. `log`,
-/// `wait_for_peers` and `filters` are set before the first append; after that, the object may be used from any thread.
+/// the options and `filters` are set before the first append; after that, the object may be used from any thread.
 struct Shared {
   channel::Journal& journal;
   Counters& counters;
   const std::atomic<NodeState>& state;
   bool wait_for_peers = false;  ///< the option `publish.wait` is `peers`
+  bool waits_briefly = false;   ///< the option `publish.wait` is `brief`
   EventLog* log = nullptr;      ///< the transport's event log, or null if it has none
   bool log_is_own = false;      ///< no other node appends to `log`; set together with `log`
   /// True while an import is running or after it was interrupted, which blocks publishing; see archive::ImportGate. An

@@ -191,7 +191,8 @@ void Connection::readSome() {
   auto& buffer = *server_.buffer_;
   do {
     if (closed_) return;
-    const bool wanted = reading_ == Reading::On ? pieces_->state() == http::Parse::NeedMore : !held_ && !crammed();
+    const bool wanted = reading_ == Reading::On ? pieces_->state() == http::Parse::NeedMore
+                                                : !held_ && output_pauses_ == 0 && !crammed();
     if (wanted && !unread_ && in_.empty()) received_at_ = server_.loop_.now();
     unread_ = waiting_in_ || !wanted || (buffer_ && buffer_->isWaiting());
     if (unread_) return server_.memory_.sockets.noteUnread(index_);
@@ -268,6 +269,8 @@ std::size_t Connection::process(std::string_view bytes) {
   waiting_in_ = false;
   while (used < bytes.size() && !closed_ && !held_ && !pieces_ && framing_.keep_alive && !crammed()) {
     const auto rest = bytes.substr(used);
+    // A subscription would take over the socket, and send the paused responses early.
+    if (output_pauses_ > 0 && !rest.starts_with("POST ")) break;
     if (first_ && preface(rest)) return closed_ ? bytes.size() : used;
     std::size_t head_size = server_.last_post_.recognise(rest.substr(0, server_.settings_.headers), head);
     if (head_size == 0) {
@@ -295,6 +298,7 @@ std::size_t Connection::process(std::string_view bytes) {
                 head.method == http::Method::Head};
     server_.metrics_.requests.add();
     behind_ = rest.substr(whole);
+    precedes_post_ = behind_.starts_with("POST ");
     server_.handler_.onRequest(*this, head, body);
     body_.clear();
     body_room_.reset();
@@ -505,6 +509,15 @@ void Connection::answered() {
   if (!closed_) server_.resumeSoon(*this);
 }
 
+bool Connection::pauseOutput() {
+  if (precedes_post_) ++output_pauses_;
+  return precedes_post_;
+}
+
+void Connection::resumeOutput() {
+  if (--output_pauses_ == 0 && !closed_) server_.markDirty(*this);
+}
+
 Upstream Connection::beginStream(std::string_view type, AfterStream after) {
   Upstream up;
   up.chunked = framing_.minor == 1;
@@ -550,6 +563,7 @@ net::Connected Connection::detach(std::string* received) {
 void Connection::flush() {
   dirty_ = false;
   if (closed_ || blocked_) return;
+  if (output_pauses_ > 0) return chargeBuffers();
   if (sent_ < out_.size()) {
     const iovec rest{out_.data() + sent_, out_.size() - sent_};
     const ssize_t sent = server_.memory_.sockets.send(socket_, {&rest, 1});

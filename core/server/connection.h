@@ -44,6 +44,8 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   void respondId(std::string_view id) override;
   ConnectionId hold() override;
   void answered() override;
+  [[nodiscard]] bool pauseOutput() override;
+  void resumeOutput() override;
   void readBody(BodyReader& reader) override;
   void pauseBody() override;
   Upstream beginStream(std::string_view type, AfterStream after) override;
@@ -138,7 +140,9 @@ class Connection final : public net::Pollable, public Exchange, public Idle {
   Connection* newer_ = nullptr;                 ///< neighbours in the list of those who wait for the same thing
   Connection* older_ = nullptr;
   std::int64_t deadline_ms_ = 0;
+  std::uint32_t output_pauses_ = 0;
   Waiting waiting_ = Waiting::Nothing;
+  bool precedes_post_ = false;    ///< a pipelined `POST` follows the current request
   bool handshaking_ = false;      ///< of TLS
   bool waiting_in_ = false;       ///< a further request may be there that is not looked at yet
   bool unread_ = false;           ///< the socket may have bytes that were left there

@@ -167,6 +167,11 @@ class Exchange {
   virtual void answered() = 0;
   /// It was held and is handled once more: it may be held again. [loop]
   void reopen() { held_ = false; }
+  /// An alternative to `hold` for pipelined HTTP/1 requests. The requests that have already arrived are processed, but
+  /// nothing is sent or received until each successful call is matched by `resumeOutput`. Returns false, and does
+  /// nothing, unless a `POST` follows this request. [loop]
+  [[nodiscard]] virtual bool pauseOutput() { return false; }
+  virtual void resumeOutput() {}
 
   /// Begins to read a body that Handler::readsBody asked for, or goes on. The first call sends 100 if the client
   /// expects it. A response before the body's end closes a connection of HTTP/1, and a stream of HTTP/2.

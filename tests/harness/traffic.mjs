@@ -17,7 +17,9 @@ export async function cluster(stage, by, count, config = {}) {
 
 /** The same on a network that loses and delays: farHostsWithNodes. */
 export async function farCluster(stage, by, count, bad) {
-  const nodes = await farHostsWithNodes(stage, count, (host, hosts) => ({ ...roomy, ...by(host, hosts) }), bad);
+  // Waiting for such peers would slow the publishers down, and leave few events in flight.
+  const config = { ...roomy, publish: { wait: 'journal' } };
+  const nodes = await farHostsWithNodes(stage, count, (host, hosts) => ({ ...config, ...by(host, hosts) }), bad);
   await Promise.all(nodes.map((node) => node.start()));
   await linked(nodes, foundByGossip);
   return nodes;

@@ -199,12 +199,12 @@ void PublishHandler::append(const Request& request, const Decision& publisher) {
   const auto deadline = readDeadline(request.head, request.connection);
   if (!deadline) return parts_.errors.problem(request, 400, deadline.error().text);
   std::optional<std::uint32_t> subscribers;
-  bool wants_brief_wait = false;
+  bool wants_brief_wait = parts_.appender.shared().waits_briefly;
   if (!request.head.query.empty()) {
     const auto wanted = wantsSubscribers(request);
     if (!wanted) return parts_.errors.problem(request, http::kInvalidParameter, wanted.error().text);
     if (*wanted) subscribers = 0;
-    wants_brief_wait = wantsBriefWait(request.head.query);
+    wants_brief_wait = wantsBriefWait(request.head.query, wants_brief_wait);
   }
   // An original node forwards the events of all its publishers, so it is not an end user.
   const auto sender = senderOf(request);
@@ -245,7 +245,7 @@ void PublishHandler::removeValue(const Request& request) {
     auto entry = filters().makeEntry(removal, {publisher.identity});
     if (!entry) return rejectFiltered(asked, entry.error());
     parts_.publisher.add(std::move(entry).value(), asked.connection, Remarks(), *deadline,
-                         wantsBriefWait(asked.head.query));
+                         wantsBriefWait(asked.head.query, parts_.appender.shared().waits_briefly));
   };
   parts_.authorizer.authorize(request, {Action::Publish, {&request.channel, 1}}, remove);
 }
@@ -291,6 +291,7 @@ void PublishHandler::publish(const Request& request, const Publication& event, c
   const auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(1);
   reply->open = 1;
+  reply->waits_briefly = wantsBriefWait(request.head.query, parts_.appender.shared().waits_briefly);
   reply->respond = [answer = std::move(answer)](server::Exchange& connection, const BatchReply& batch) {
     const auto& line = batch.lines.front();
     auto code = Code::Unavailable;
@@ -411,7 +412,7 @@ void PublishHandler::appendBatch(const Request& request, const Batch& batch, con
   auto reply = std::make_shared<BatchReply>();
   reply->lines.resize(lines.size());
   reply->deadline_ms = *deadline;
-  reply->waits_briefly = wantsBriefWait(request.head.query);
+  reply->waits_briefly = wantsBriefWait(request.head.query, parts_.appender.shared().waits_briefly);
   reply->ignored = ignoredByPublish(request.head.query);
   std::vector<channel::EntryRef> entries(lines.size());
   std::uint64_t cost = 0;

@@ -105,8 +105,10 @@ void Publisher::add(channel::EntryRef entry, server::Exchange& connection, Remar
   waiter.connection = connection.id();
   waiter.framing = connection.framing();
   if (!remarks.empty()) waiter.remarks = std::move(remarks);
-  waiter.held = waiter.waits_briefly = waits_briefly;
-  if (waits_briefly || answersLater()) connection.hold();
+  waiter.waits_briefly = waits_briefly;
+  waiter.paused_output = waits_briefly && connection.pauseOutput();
+  waiter.held = waits_briefly && !waiter.paused_output;
+  if (waiter.held || answersLater()) connection.hold();
 }
 
 void Publisher::add(channel::EntryRef entry, server::Exchange& connection, std::shared_ptr<BatchReply> batch,
@@ -200,6 +202,7 @@ void Publisher::append(publish::Source source) {
 
 void Publisher::answer(const channel::Submission& outcome, Waiter& waiter) {
   if (!waiter.batch) {
+    if (waiter.paused_output) return respondWhilePaused(outcome, waiter);
     if (!waiter.waits_briefly || !outcome.accepted()) return respond(outcome, waiter);
     return parts_.appender.waitBriefly(
         outcome.identity, [this, outcome, waiter = std::move(waiter)]() mutable { respond(outcome, waiter); });
@@ -215,6 +218,16 @@ void Publisher::answer(const channel::Submission& outcome, Waiter& waiter) {
       if (--waiter.batch->open == 0) respond(outcome, waiter);
     });
   }
+}
+
+/// The result of a brief wait does not change the response, so pipelined requests can share one round trip to the
+/// peers.
+void Publisher::respondWhilePaused(const channel::Submission& outcome, Waiter& waiter) {
+  respond(outcome, waiter);
+  const auto resume = [this, id = waiter.connection] {
+    if (auto* connection = server_->find(id)) connection->resumeOutput();
+  };
+  outcome.accepted() ? parts_.appender.waitBriefly(outcome.identity, resume) : resume();
 }
 
 void Publisher::respond(const channel::Submission& outcome, Waiter& waiter) {

@@ -107,6 +107,7 @@ class Publisher {
     Remarks remarks;             ///< on a single publish
     bool held = false;           ///< its connection is, also if no other answer comes later
     bool waits_briefly = false;  ///< for a single publish
+    bool paused_output = false;  ///< instead of being held, its connection buffers the response during the brief wait
   };
   struct LargeBatch {
     std::vector<channel::EntryRef> lines;
@@ -115,7 +116,7 @@ class Publisher {
   };
   /// A deletion waits as a `POST` does.
   [[nodiscard]] bool answersLater() const { return !parts_.appender.isImmediate(publish::Source::Post); }
-  /// This is decided before the append, because a pipelined request must not be read while a response is delayed.
+  /// This is decided before the append, because the response to a pipelined request must not overtake this one.
   [[nodiscard]] bool waitsBriefly(const channel::Entry& entry, bool requested) const;
   void enqueue(publish::Submissions& queue, channel::EntryRef&& entry, Clock::time_point received,
                std::int64_t deadline_ms) const;
@@ -123,6 +124,7 @@ class Publisher {
   void enqueue(std::shared_ptr<LargeBatch> batch);
   void appendPart(const std::shared_ptr<LargeBatch>& batch);
   void answer(const channel::Submission& outcome, Waiter& waiter);
+  void respondWhilePaused(const channel::Submission& outcome, Waiter& waiter);
   void respond(const channel::Submission& outcome, Waiter& waiter);
   void answerSingle(const channel::Submission& outcome, Remarks& remarks, server::Exchange& connection) const;
   void noteLine(const channel::Submission& outcome, const Waiter& waiter) const;

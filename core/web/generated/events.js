@@ -1065,7 +1065,7 @@ var Changes = class {
   #maxExtraHoldMs;
   #clock = new NodeClock();
   constructor(nodes, waitsForPeers, maxExtraHoldMs = kMaxExtraHoldMs) {
-    this.query = waitsForPeers ? { wait: "brief" } : {};
+    this.query = { wait: waitsForPeers ? "brief" : "journal" };
     this.#nodes = nodes;
     this.#maxExtraHoldMs = maxExtraHoldMs;
     this.#ordering = new Ordering(nodes.retryTimeoutMs);

@@ -1,8 +1,9 @@
-// With the relay, requests whose order matters wait briefly for peers, and then succeed regardless.
+// With the relay, publishes wait briefly for peers, and then succeed regardless.
 import assert from 'node:assert/strict';
 import net from 'node:net';
 import { onEachTransport } from '../../harness/cluster.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
+import { form, hub, hubConfig, signed, withToken } from '../../harness/mercure.mjs';
 import { released } from '../../harness/released.mjs';
 import { isIn, key, put, readAll, relayNodes, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
@@ -50,18 +51,59 @@ async function waitsOf(node) {
 }
 
 scenario('a hung peer causes one delay and no error, and waits resume when it has caught up', async (stage) => {
-  const { nodes, ways } = await relayNodes(stage, 2, config);
+  const { nodes, ways } = await relayNodes(stage, 2, { ...config, publish: { wait: 'journal' } });
   const [node] = nodes;
-  const release = ways[1].delay();
   await post(node, '/publish/news');
   assert.deepEqual((await post(node, '/publish/news?wait=long')).json().ignored, ['wait']);
   assert.deepEqual(await waitsOf(node), { confirmed: 0, timeout: 0, skipped: 0 });
+  const release = ways[1].delay();
   await sendAll(node);
-  assert.deepEqual(await waitsOf(node), { confirmed: 0, timeout: 1, skipped: waiting.length - 1 });
+  // The peer's timeout can start at one of the earlier events, and then ends the first wait early.
+  const { confirmed, timeout, skipped } = await waitsOf(node);
+  assert.ok(timeout <= 1, `${timeout} requests were delayed`);
+  assert.deepEqual([confirmed, timeout + skipped], [0, waiting.length]);
   release();
   await until('a wait is confirmed', async () => {
     await post(node, '/publish/news?wait=brief');
     return (await waitsOf(node)).confirmed > 0;
+  });
+});
+
+const countWaits = async (node) => Object.values(await waitsOf(node)).reduce((sum, count) => sum + count);
+
+scenario('every kind of publish waits by default, unless it has wait=journal', async (stage) => {
+  const withHub = hubConfig({ ...config, open: { admin: ['*'], publish: ['*'] } });
+  const [node] = (await relayNodes(stage, 2, withHub)).nodes;
+  const requests = [
+    ['POST', '/publish/news', 'x'],
+    ['POST', '/channel', 'x'],
+    ['POST', '/publish', line('news').repeat(2), ndjson],
+    ['POST', '/publish', line('news').repeat(300), ndjson],
+    ['DELETE', '/publish/value'],
+    ['POST', hub, 'topic=news&data=x', { ...form, ...withToken(signed({ mercure: { publish: ['*'] } })) }],
+  ];
+  for (const [method, path, body, headers] of requests) {
+    for (const [query, expected] of Object.entries({ '': 1, '?wait=journal': 0 })) {
+      const before = await countWaits(node);
+      const response = await call(node, method, path + query, { body, headers });
+      assert.equal(response.status, 200, response.body);
+      assert.doesNotMatch(response.body, /ignored/);
+      assert.equal((await countWaits(node)) - before, expected, `${method} ${path}${query}`);
+    }
+  }
+});
+
+scenario('while one peer hangs, a publish still waits for the other', async (stage) => {
+  const { nodes, ways } = await relayNodes(stage, 3);
+  ways[2].delay();
+  await post(nodes[0], '/publish/news?wait=brief');
+  // A busy machine can make the healthy peer overdue too, but only until it has caught up.
+  await until('a wait for the second peer times out', async () => {
+    const before = await waitsOf(nodes[0]);
+    const release = ways[1].delay();
+    assert.equal((await post(nodes[0], '/publish/news?wait=brief')).status, 200);
+    release();
+    return (await waitsOf(nodes[0])).timeout > before.timeout;
   });
 });
 
@@ -74,8 +116,8 @@ async function keepsOrder(stage, peerOptions) {
   const resumed = pause(100).then(release);
   await post(a, '/publish/run', 'first');
   // If this machine has stalled for the whole wait, the node reports that and promises no order.
-  const { timeout } = await waitsOf(a);
-  if (timeout > 0) {
+  const { timeout, skipped } = await waitsOf(a);
+  if (timeout + skipped > 0) {
     const reader = await stage.subscribe(b, '/subscribe/run');
     await until('the event arrives', () => reader.events.length > 0);
   }
@@ -93,7 +135,7 @@ scenario('the end of a run does not overtake an event that another node has ackn
 scenario('pipelined responses stay in order when only some of them wait', async (stage) => {
   const [node] = (await relayNodes(stage, 2)).nodes;
   await open(node, 'run');
-  const targets = ['news', 'run', 'news', 'news?wait=brief', 'news', 'run'];
+  const targets = ['news?wait=journal', 'run', 'news?wait=journal', 'news', 'news?wait=journal', 'run'];
   const socket = net.connect(node.port, '127.0.0.1');
   stage.defer(() => socket.destroy());
   let text = '';
@@ -109,10 +151,31 @@ scenario('pipelined responses stay in order when only some of them wait', async 
   );
 });
 
-scenario('wait=brief does not shorten the wait of publish.wait: peers', async (stage) => {
+scenario('pipelined publishes share one wait, and no response is sent before it ends', async (stage) => {
+  const { nodes, ways } = await relayNodes(stage, 2);
+  const [node] = nodes;
+  ways[1].delay();
+  const socket = net.connect(node.port, '127.0.0.1');
+  stage.defer(() => socket.destroy());
+  let text = '';
+  socket.on('data', (chunk) => (text += chunk));
+  const request = (query) => `POST /publish/news${query} HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx`;
+  const publishes = ['', '', '?subscribers=maybe', '', '?wait=journal'].map(request).join('');
+  socket.write(`${publishes}GET /subscribe/news HTTP/1.1\r\nHost: a\r\n\r\n`);
+  await until('a response arrives', () => text !== '');
+  assert.equal(await countWaits(node), 3);
+  await until('the stream opens', () => text.includes('text/event-stream'));
+  assert.deepEqual(text.match(/(?<=HTTP\/1.1 )\d+/g).map(Number), [200, 200, 400, 200, 200, 200]);
+});
+
+scenario('the parameter wait does not shorten the wait of publish.wait: peers', async (stage) => {
   const { nodes, ways } = await relayNodes(stage, 2, { publish: { wait: 'peers' } });
   const release = ways[1].delay();
-  const requests = [post(nodes[0], '/publish/news?wait=brief'), open(nodes[0], 'run')];
+  const requests = [
+    post(nodes[0], '/publish/news?wait=brief'),
+    post(nodes[0], '/publish/news?wait=journal'),
+    open(nodes[0], 'run'),
+  ];
   assert.equal(await Promise.race([...requests, pause(900).then(() => 'waiting')]), 'waiting');
   release();
   for (const response of await Promise.all(requests)) assert.equal(response.status, 200);

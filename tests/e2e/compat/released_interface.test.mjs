@@ -50,6 +50,10 @@ const correctedDefaults = [
   'limits.idle_time: default was "75s", is "95s"',
   // This applied to each event loop, so it grew with the number of cores.
   'stream.stalled_budget: default was "128MiB", is undefined',
+  // A crash lost acknowledged events.
+  'publish.wait: default was "journal", is "brief"',
+  // A long LLM response could not be reloaded.
+  'grow.max_bytes: default was "16MiB", is "64MiB"',
 ];
 
 released('every option has its names, type and default, and takes the values it took', async (_, release) => {

@@ -42,7 +42,7 @@ class Changes {
    */
   constructor(nodes, waitsForPeers, maxExtraHoldMs = kMaxExtraHoldMs) {
     this.query = /** @type {Record<string, string>} */
-    waitsForPeers ? { wait: "brief" } : {};
+    { wait: waitsForPeers ? "brief" : "journal" };
     this.#nodes = nodes;
     this.#maxExtraHoldMs = maxExtraHoldMs;
     this.#ordering = new import_ordering.Ordering(nodes.retryTimeoutMs);

@@ -168,8 +168,8 @@ export interface ClientOptions {
     claims?: object | undefined;
     /**
      * With the relay transport, a publish or removal waits up to half a second for the
-     * other nodes to receive it, so that the next call cannot overtake it through another node. Set it to false to save
-     * that round trip. Default: true.
+     * other nodes to receive it, so that it survives a crash and the next call cannot overtake it through another node.
+     * Set it to false to save that round trip. Default: true.
      */
     waitForPeers?: boolean | undefined;
     /**

@@ -28,8 +28,8 @@ export class Changes {
    * @param {number} maxExtraHoldMs How much longer the next call may wait if a deadline came from a clock that was ahead.
    */
   constructor(nodes, waitsForPeers, maxExtraHoldMs = kMaxExtraHoldMs) {
-    /** The query parameters for every publish and removal. Nodes up to version 0.3.0 ignore `wait`. */
-    this.query = /** @type {Record<string, string>} */ (waitsForPeers ? { wait: 'brief' } : {});
+    /** The query parameters for every publish and removal. Older nodes ignore a value that they do not know. */
+    this.query = /** @type {Record<string, string>} */ ({ wait: waitsForPeers ? 'brief' : 'journal' });
     this.#nodes = nodes;
     this.#maxExtraHoldMs = maxExtraHoldMs;
     this.#ordering = new Ordering(nodes.retryTimeoutMs);

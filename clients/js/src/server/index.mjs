@@ -263,8 +263,8 @@ async function notify(onRetry, retry) {
  *   Default: `sse-cluster:backend`.
  * @property {object} [claims] Claims to add to every token, such as `aud` and `iss`.
  * @property {boolean} [waitForPeers] With the relay transport, a publish or removal waits up to half a second for the
- *   other nodes to receive it, so that the next call cannot overtake it through another node. Set it to false to save
- *   that round trip. Default: true.
+ *   other nodes to receive it, so that it survives a crash and the next call cannot overtake it through another node.
+ *   Set it to false to save that round trip. Default: true.
  * @property {number} [retryTimeout] How many seconds a failed request is retried. Default: 30. Idempotency keys expire
  *   after 120 seconds, so later retries can create duplicates.
  * @property {number} [patience] The former name of `retryTimeout`.

@@ -42,8 +42,8 @@ class BaseClient:
             identity: The user name in the token that the client signs for itself. Per-user limits apply to this name.
             claims: Claims to add to every token, such as `aud` and `iss`.
             wait_for_peers: With the relay transport, a publish or removal waits up to half a second for the other nodes
-                to receive it, so that the next call cannot overtake it through another node. Set it to False to save
-                that round trip.
+                to receive it, so that it survives a crash and the next call cannot overtake it through another node.
+                Set it to False to save that round trip.
             retry_timeout: How long to retry a failed request. Nodes remember idempotency keys for 120 seconds, so
                 longer retries can create duplicates.
             tls: A context with your own certificate authorities or client certificate.

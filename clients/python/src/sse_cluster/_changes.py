@@ -45,7 +45,7 @@ class Changes:
         self._nodes = nodes
         self._clock = nodes.clock
         self._slots = slots
-        self._query = "?wait=brief" if waits_for_peers else ""  # nodes up to version 0.3.0 ignore it
+        self._query = "?wait=brief" if waits_for_peers else "?wait=journal"  # older nodes ignore unknown values
 
     def send(self, turn: Turn, change: ChangeRequest) -> Steps[Response]:
         """Retries the request until it succeeds, is rejected permanently, or the turn's retry timeout runs out."""
