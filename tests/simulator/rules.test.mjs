@@ -50,13 +50,29 @@ const rules = {
     'return false &&',
   ],
   'a run that the log has evicted ends': [
-    'eviction', 'replica/run_eviction_monitor.cc', 'journal_.runs().endEvicted(upto);', ''],
+    'eviction',
+    'replica/run_eviction_monitor.cc',
+    'journal_.runs().endEvicted(upto);',
+    '',
+  ],
   'a node forgets the marks that the log has lost': [
-    'failover', 'channel/intake.cc', 'marks.rollBack(names_.base() + *survivor, now_us);', ''],
+    'failover',
+    'channel/intake.cc',
+    'marks.rollBack(names_.base() + *survivor, now_us);',
+    '',
+  ],
   'a reader of lost chunks receives a gap': [
-    'failover', 'channel/runs/runs.cc', ' || before > parts_.names.base() + *survivor', ''],
+    'failover',
+    'channel/runs/runs.cc',
+    ' || before > parts_.names.base() + *survivor',
+    '',
+  ],
   'a body that is abandoned after a hole causes a gap': [
-    'failover', 'channel/runs/log_rules.cc', 'if (leaves_hole_unverified)', 'if (false)'],
+    'failover',
+    'channel/runs/log_rules.cc',
+    'if (leaves_hole_unverified)',
+    'if (false)',
+  ],
   'a body goes on by its bytes': ['relay', 'channel/runs/mark_intake.cc', 'if (rest) entry = rest;', ''],
   'another body has to fit': ['relay', 'channel/runs/relay_rules.cc', '.gap = !fits}', '.gap = false}'],
   'a body that loses becomes a gap': [

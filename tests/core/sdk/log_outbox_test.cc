@@ -224,11 +224,12 @@ TEST_CASE("a failed chunk fails the chunks of its channel that are queued behind
     world.outbox.rejectLost();
   }
   SUBCASE("the storage is full") { world.outbox.refused(1, {Code::LimitReached, "full"}, kStart); }
-  offer("run", mark);
 
-  for (const std::uint64_t sent : {3, 4, 5}) CHECK(world.next() == sent);
+  for (const std::uint64_t sent : {3, 4}) CHECK(world.next() == sent);
   const auto outcomes = world.outcomes();
   REQUIRE(outcomes.size() == 2);
   CHECK(outcomes[1].ticket == 2);
   CHECK(outcomes[1].problem.code == Code::Unavailable);
+  offer("run", mark);
+  CHECK(world.next() == 5);
 }

@@ -117,7 +117,7 @@ scenario('an offset of an earlier stream of the same name gets 410', async (stag
 });
 
 scenario(
-  'after a takeover that has lost appends, a reader from before gets 410 at each node',
+  'after a failover that has lost an append, only its offset gets 410 at each node',
   async (stage) => {
     const master = await redisServer(stage, [...safe, '--repl-diskless-sync-delay', '0']);
     const link = await Proxy.to(master);
@@ -135,7 +135,8 @@ scenario(
     await expect(204, a, 'POST', 's', 'last');
     await b.start();
     for (const node of [a, b]) {
-      for (const offset of [kept, lost]) await expect(410, node, 'GET', `s?offset=${offset}`);
+      await expect(410, node, 'GET', `s?offset=${lost}`);
+      assert.equal(await contentOf(node, 's', kept), 'after last');
       assert.equal(await contentOf(node, 's', after), 'last');
       assert.equal(await contentOf(node, 's'), 'kept after last');
     }

@@ -84,12 +84,13 @@ const textAt = async (stage, node, channel, lastEventId) =>
   shown(await readAll(stage, node, `/subscribe/${channel}`, { lastEventId })).join(' ');
 
 async function imported(stage, text) {
-  const path = folder(stage);
-  const file = join(folder(stage), 'export.ndjson');
+  const target = { ...latest, transport: 'disk', disk: { path: folder(stage) } };
+  const [file, configFile] = ['export.ndjson', 'config.json'].map((name) => join(folder(stage), name));
   writeFileSync(file, text);
-  const { code, stderr } = await run(['import', file, '--transport', 'disk', '--disk.path', path]);
+  writeFileSync(configFile, JSON.stringify(target));
+  const { code, stderr } = await run(['import', file, '--config', configFile]);
   assert.equal(code, 0, stderr);
-  return stage.prepare({ transport: 'disk', disk: { path } }).start();
+  return stage.prepare(target).start();
 }
 
 async function losesNothing(stage, { nodes, detach }) {

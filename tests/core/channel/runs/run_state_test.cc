@@ -112,7 +112,7 @@ TEST_CASE("a node that begins to read a log between two pieces takes the next on
   node.get(kFar, pen.step(Step::Alive));
   node.get(kFar, pen.piece(1, 3));
   node.get(kFar, pen.step(Step::End));
-  CHECK((node.read() == "|!bc." && !node.run().whole));
+  CHECK((node.read() == "|!bc!." && !node.run().whole));
 }
 
 TEST_CASE("with a log, a mark that does not continue the body is discontinuous") {
