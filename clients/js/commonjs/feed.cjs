@@ -208,6 +208,10 @@ class Feed {
     const mayBeRestricted = !this.#isOwner && hasOtherChannel && event.restricted !== false;
     if (isSelected && mayBeRestricted) return this.#loseTrack();
     if (isSelected && isPresenceList(event) && this.position.isAheadOf(event.id)) return this.#loseTrack();
+    if (isSelected && this.position.isAheadOf((0, import_position.idBeforeHole)(event))) {
+      this.#group.wishSoon({ reopen: true });
+      return this.#loseTrack();
+    }
     const hasOwnId = isSelected && event.type !== "gap" && event.type !== "clients";
     if ((0, import_position.isUnknownId)(event) && (0, import_position.isNodeId)(event.id)) this.position.id = event.id;
     else if ((0, import_position.isNodeId)(event.id) || hasOwnId) this.position.follow(event.id);

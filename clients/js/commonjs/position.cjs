@@ -20,6 +20,7 @@ var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: tru
 var stdin_exports = {};
 __export(stdin_exports, {
   Position: () => Position,
+  idBeforeHole: () => idBeforeHole,
   isNodeId: () => isNodeId,
   isUnknownId: () => isUnknownId
 });
@@ -123,12 +124,17 @@ class Position {
 function isUnknownId({ type, data }) {
   return type === "gap" && (0, import_refusal.parseJson)(data)?.reason === "unknown-id";
 }
+function idBeforeHole({ type, data, identity }) {
+  const gap = type === "gap" && !identity ? (0, import_refusal.parseJson)(data) : void 0;
+  return gap?.reason === "peer-hole" ? gap.last_event_id : "";
+}
 function isNodeId(id) {
   return /^\d+-[0-9a-v]{8}(~\d+-[0-9a-v]{8})?$/.test(id);
 }
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
   Position,
+  idBeforeHole,
   isNodeId,
   isUnknownId
 });

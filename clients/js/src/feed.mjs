@@ -2,7 +2,7 @@ import { blamesRequest, Connection } from './connection.mjs';
 import { MAX_BACKOFF_MS, SHORT_BACKOFF_MS } from './endpoint.mjs';
 import { Group } from './group.mjs';
 import { hasLast } from './options.mjs';
-import { isNodeId, isUnknownId } from './position.mjs';
+import { idBeforeHole, isNodeId, isUnknownId } from './position.mjs';
 import { Refusal } from './refusal.mjs';
 import { Machine, STATES } from './states.mjs';
 import { Timer } from './timer.mjs';
@@ -238,6 +238,12 @@ export class Feed {
     if (isSelected && mayBeRestricted) return this.#loseTrack();
     // This presence list may be older than the one that the page has, so the feed requests a new one itself.
     if (isSelected && isPresenceList(event) && this.position.isAheadOf(event.id)) return this.#loseTrack();
+    // The feed may have passed this hole already, or have started after it. Its own request shows whether a gap is due.
+    if (isSelected && this.position.isAheadOf(idBeforeHole(event))) {
+      // The leader makes no offer on a stream that had a gap.
+      this.#group.wishSoon({ reopen: true });
+      return this.#loseTrack();
+    }
     // Events that the node generates repeat the previous ID, which may be a publisher's ID from another channel.
     const hasOwnId = isSelected && event.type !== 'gap' && event.type !== 'clients';
     if (isUnknownId(event) && isNodeId(event.id)) this.position.id = event.id;

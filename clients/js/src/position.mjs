@@ -119,6 +119,17 @@ export function isUnknownId({ type, data }) {
 }
 
 /**
+ * For the gap with which a node reports a possible loss, returns the ID that the stream had reached before. For any
+ * other event, returns an empty string.
+ * @param {StreamEvent} event
+ * @returns {string}
+ */
+export function idBeforeHole({ type, data, identity }) {
+  const gap = type === 'gap' && !identity ? parseJson(data) : undefined;
+  return gap?.reason === 'peer-hole' ? gap.last_event_id : '';
+}
+
+/**
  * True for an ID that a node has generated, which can resume any list of channels. A publisher's own ID, such as `7`,
  * cannot: in another channel it is unknown, or identifies a different event.
  * @param {string} id

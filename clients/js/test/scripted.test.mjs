@@ -62,6 +62,42 @@ test('an older presence list from another relay node is followed by the joins th
   assert.deepEqual((await listsAfterRace('id: 7-fffffff0\n\n')).at(-1), ['ann']);
 });
 
+const message = (number) => `: channel room\n: identity ${idOf(number)}\nid: ${idOf(number)}\ndata: ${number}\n\n`;
+function hole(after, number) {
+  const data = JSON.stringify({ channel: 'room', last_event_id: idOf(after), reason: 'peer-hole', oldest_id: null });
+  return `id: ${idOf(number)}\nevent: gap\ndata: ${data}\n\n`;
+}
+
+/** Returns what a subscription receives if the shared stream reports a hole while its own stream sends `first`. */
+async function eventsAroundSharedHole(first, second) {
+  const { clock, requests, late } = await pageThatCatchesUp();
+  const received = [];
+  late.onmessage = ({ data }) => received.push(data);
+  late.ongap = () => received.push('gap');
+  const [shared, own] = requests;
+  shared.send(hole(1, 5) + message(6));
+  own.send(first);
+  await clock.run(100);
+  requests[0].send(opening(6) + current(6) + message(7));
+  await clock.run(100);
+  if (second) requests[1]?.send(second);
+  return received;
+}
+
+test('a subscription that began after a hole does not receive its gap from the shared stream', async () => {
+  assert.deepEqual(await eventsAroundSharedHole(opening(5) + message(6) + current(6)), ['6', '7']);
+});
+
+test('a subscription receives one gap for a hole that both of its streams report', async () => {
+  const own = opening(1) + hole(1, 5) + message(6) + current(6);
+  assert.deepEqual(await eventsAroundSharedHole(own), ['gap', '6', '7']);
+});
+
+test('a subscription that is ahead of the shared stream but has not passed the hole receives the gap', async () => {
+  const rest = opening(2) + hole(2, 5) + message(6) + current(6);
+  assert.deepEqual(await eventsAroundSharedHole(opening(1) + message(2) + current(2), rest), ['2', 'gap', '6', '7']);
+});
+
 test('a frozen page closes the request of a subscription that is catching up, and repeats it later', async () => {
   const { clock, page, requests, late } = await pageThatCatchesUp();
   page.freeze();

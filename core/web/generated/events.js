@@ -1559,6 +1559,10 @@ var Position = class _Position {
 function isUnknownId({ type, data }) {
   return type === "gap" && parseJson(data)?.reason === "unknown-id";
 }
+function idBeforeHole({ type, data, identity }) {
+  const gap = type === "gap" && !identity ? parseJson(data) : void 0;
+  return gap?.reason === "peer-hole" ? gap.last_event_id : "";
+}
 function isNodeId(id) {
   return /^\d+-[0-9a-v]{8}(~\d+-[0-9a-v]{8})?$/.test(id);
 }
@@ -1962,6 +1966,10 @@ var Feed = class {
     const mayBeRestricted = !this.#isOwner && hasOtherChannel && event.restricted !== false;
     if (isSelected && mayBeRestricted) return this.#loseTrack();
     if (isSelected && isPresenceList(event) && this.position.isAheadOf(event.id)) return this.#loseTrack();
+    if (isSelected && this.position.isAheadOf(idBeforeHole(event))) {
+      this.#group.wishSoon({ reopen: true });
+      return this.#loseTrack();
+    }
     const hasOwnId = isSelected && event.type !== "gap" && event.type !== "clients";
     if (isUnknownId(event) && isNodeId(event.id)) this.position.id = event.id;
     else if (isNodeId(event.id) || hasOwnId) this.position.follow(event.id);
