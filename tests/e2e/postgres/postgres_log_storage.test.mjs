@@ -66,7 +66,7 @@ describe('storage', { concurrency: 2 }, () => {
     );
   });
 
-  logTest('after a crash, old offsets of a Durable Stream return 410, and its content is complete', async (stage) => {
+  logTest('after a crash, the offsets of a Durable Stream stay valid, and its content is complete', async (stage) => {
     const server = await startLogServer(stage);
     const node = await stage.node(durable(logConfig(logUrl(server))));
     await expect(201, node, 'PUT', 's', 'a');
@@ -77,8 +77,8 @@ describe('storage', { concurrency: 2 }, () => {
     // The response shows that the node has applied everything before this event, including the gap.
     await send(node, 1);
 
-    await expect(410, node, 'GET', `s?offset=${offset}`);
     await expect(204, node, 'POST', 's', 'c');
+    assert.equal(await contentOf(node, 's', offset), 'c');
     assert.equal(await contentOf(node, 's'), 'abc');
     await node.restart();
     assert.equal(await contentOf(node, 's'), 'abc');
@@ -94,7 +94,8 @@ describe('storage', { concurrency: 2 }, () => {
       const { server, node } = await start(stage);
       const ids = [await send(node, 1), await send(node, 2), await send(node, 3)];
       await server.sql(statement);
-      await untilSql(server, 'count(*) = 1 AND count(body) = 0 FROM sse_log WHERE number > 1');
+      // The only row that remains is an emptied event or a hole.
+      await untilSql(server, 'count(*) = 1 AND every(body IS NULL OR kind = 5) FROM sse_log WHERE number > 1');
       await node.restart();
       assert.ok(!ids.includes(await send(node, 4)));
       const reader = await stage.subscribe(node, '/subscribe/c', { lastEventId: ids[0] });

@@ -9,7 +9,7 @@ import { watchRoom } from '../../harness/mercure_pages.mjs';
 import { freePort } from '../../harness/ports.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
-import { until } from '../../harness/wait.mjs';
+import { pause, until } from '../../harness/wait.mjs';
 
 after(() => browsers.chromium.quit());
 
@@ -18,7 +18,7 @@ const tokenOf = (payload) => signed({ mercure: { publish: [], subscribe: ['*'], 
 /** Returns a port that leads to `port`, with a delay of 50 ms in each direction. */
 async function slowLinkTo(stage, port) {
   function forward(from, to) {
-    from.setNoDelay().on('data', (chunk) => setTimeout(() => to.write(chunk), 50));
+    from.setNoDelay().on('data', (chunk) => pause(50).then(() => to.write(chunk)));
     from.on('error', () => {}).on('close', () => to.destroy());
   }
   const server = net.createServer((client) => {
