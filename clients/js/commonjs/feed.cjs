@@ -51,6 +51,10 @@ class Feed {
   /** Whether the shared stream was opened with this feed's own credentials. */
   #isOwner = false;
   #acceptedUntil = 0;
+  /** The ID of the last published event that the feed has delivered. */
+  #deliveredId = "";
+  /** The ID up to which the feed has read the shared stream. */
+  #sharedId = "";
   /**
    * The channels whose presence list came from the current stream. If that stream comes from another relay node, the
    * feed cannot determine whether the list is older than its position. It therefore delivers the joins and leaves that
@@ -153,6 +157,7 @@ class Feed {
     const isInStep = this.#isInStep(post);
     if (!isInStep && post.type === "open") return;
     this.#backlog = [post];
+    this.#sharedId = post.id;
     this.#machine.send(isInStep ? "inStep" : "offered");
     if (isInStep && post.type === "offer" && this.endpoint.options.presence) this.#group.wishSoon({ reopen: true });
   }
@@ -189,6 +194,11 @@ class Feed {
   }
   /** @param {Post} post */
   #readPost(post) {
+    if (this.#disagreesWith(post)) {
+      if (post.type === "event" && post.event.type === "gap") this.#group.wishSoon({ reopen: true });
+      return this.#loseTrack();
+    }
+    this.#sharedId = post.id;
     if (post.type === "event") return this.#readSharedEvent(post.event);
     if (post.type === "current" && this.position.isAheadOf(post.id)) return this.#loseTrack();
     if ((0, import_position.isNodeId)(post.id)) this.position.follow(post.id);
@@ -201,6 +211,17 @@ class Feed {
     }
     if (post.type === "offer") this.listener.onCurrent();
   }
+  /**
+   * Whether a hole in the event log needs a gap depends on the reader's position, so a feed that is ahead of the shared
+   * stream cannot rely on that stream. True if the post skips an event that the feed has delivered, which may have been
+   * lost since, or reports a hole that the feed may have passed.
+   * @param {Post} post
+   */
+  #disagreesWith(post) {
+    if ((0, import_position.precedes)(this.#sharedId, this.#deliveredId) && (0, import_position.precedes)(this.#deliveredId, post.id)) return true;
+    if (post.type !== "event" || this.selection.channelOf(post.event) === void 0) return false;
+    return this.position.isAheadOf((0, import_position.idBeforeHole)(post.event));
+  }
   /** @param {StreamEvent} event */
   #readSharedEvent(event) {
     const isSelected = this.selection.channelOf(event) !== void 0;
@@ -208,10 +229,6 @@ class Feed {
     const mayBeRestricted = !this.#isOwner && hasOtherChannel && event.restricted !== false;
     if (isSelected && mayBeRestricted) return this.#loseTrack();
     if (isSelected && isPresenceList(event) && this.position.isAheadOf(event.id)) return this.#loseTrack();
-    if (isSelected && this.position.isAheadOf((0, import_position.idBeforeHole)(event))) {
-      this.#group.wishSoon({ reopen: true });
-      return this.#loseTrack();
-    }
     const hasOwnId = isSelected && event.type !== "gap" && event.type !== "clients";
     if ((0, import_position.isUnknownId)(event) && (0, import_position.isNodeId)(event.id)) this.position.id = event.id;
     else if ((0, import_position.isNodeId)(event.id) || hasOwnId) this.position.follow(event.id);
@@ -326,6 +343,7 @@ class Feed {
     if (isPresenceList(event)) this.#listedChannels.add(named.channel);
     const followsList = PRESENCE_CHANGES.includes(event.type) && this.#listedChannels.has(named.channel);
     if (!this.position.add(event.identity) && !followsList) return;
+    if (event.identity) this.#deliveredId = event.id;
     const mayBeLast = event.reason && patterns.length === 0;
     this.listener.onMove();
     if (mayBeLast && names.length === 1) return this.#finish(named);

@@ -22,7 +22,8 @@ __export(stdin_exports, {
   Position: () => Position,
   idBeforeHole: () => idBeforeHole,
   isNodeId: () => isNodeId,
-  isUnknownId: () => isUnknownId
+  isUnknownId: () => isUnknownId,
+  precedes: () => precedes
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_refusal = require("./refusal.cjs");
@@ -65,8 +66,7 @@ class Position {
    * @param {string} id
    */
   isAheadOf(id) {
-    const isPlain = (each) => isNodeId(each) && !each.includes("~");
-    return id !== this.id && isPlain(id) && isPlain(this.id) && (0, import_vector.covers)((0, import_vector.parseVector)(this.id), (0, import_vector.parseVector)(id));
+    return precedes(id, this.id);
   }
   /**
    * Moves to the ID of a shared stream, unless that stream is behind. The ID must stay as high as `seen`, because the
@@ -121,6 +121,10 @@ class Position {
     return position;
   }
 }
+function precedes(first, second) {
+  const isPlain = (each) => isNodeId(each) && !each.includes("~");
+  return first !== second && isPlain(first) && isPlain(second) && (0, import_vector.covers)((0, import_vector.parseVector)(second), (0, import_vector.parseVector)(first));
+}
 function isUnknownId({ type, data }) {
   return type === "gap" && (0, import_refusal.parseJson)(data)?.reason === "unknown-id";
 }
@@ -136,5 +140,6 @@ function isNodeId(id) {
   Position,
   idBeforeHole,
   isNodeId,
-  isUnknownId
+  isUnknownId,
+  precedes
 });

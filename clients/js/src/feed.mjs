@@ -2,7 +2,7 @@ import { blamesRequest, Connection } from './connection.mjs';
 import { MAX_BACKOFF_MS, SHORT_BACKOFF_MS } from './endpoint.mjs';
 import { Group } from './group.mjs';
 import { hasLast } from './options.mjs';
-import { idBeforeHole, isNodeId, isUnknownId } from './position.mjs';
+import { idBeforeHole, isNodeId, isUnknownId, precedes } from './position.mjs';
 import { Refusal } from './refusal.mjs';
 import { Machine, STATES } from './states.mjs';
 import { Timer } from './timer.mjs';
@@ -56,6 +56,10 @@ export class Feed {
   /** Whether the shared stream was opened with this feed's own credentials. */
   #isOwner = false;
   #acceptedUntil = 0;
+  /** The ID of the last published event that the feed has delivered. */
+  #deliveredId = '';
+  /** The ID up to which the feed has read the shared stream. */
+  #sharedId = '';
   /**
    * The channels whose presence list came from the current stream. If that stream comes from another relay node, the
    * feed cannot determine whether the list is older than its position. It therefore delivers the joins and leaves that
@@ -173,6 +177,7 @@ export class Feed {
     const isInStep = this.#isInStep(post);
     if (!isInStep && post.type === 'open') return;
     this.#backlog = [post];
+    this.#sharedId = post.id;
     this.#machine.send(isInStep ? 'inStep' : 'offered');
     // Only a new stream sends the presence list.
     if (isInStep && post.type === 'offer' && this.endpoint.options.presence) this.#group.wishSoon({ reopen: true });
@@ -214,6 +219,12 @@ export class Feed {
 
   /** @param {Post} post */
   #readPost(post) {
+    if (this.#disagreesWith(post)) {
+      // The leader makes no offer on a stream that had a gap.
+      if (post.type === 'event' && post.event.type === 'gap') this.#group.wishSoon({ reopen: true });
+      return this.#loseTrack();
+    }
+    this.#sharedId = post.id;
     if (post.type === 'event') return this.#readSharedEvent(post.event);
     // The feed is ahead of a shared stream that has caught up. Either the stream's node lags, or the event log has lost
     // events that only this feed received. The feed's own request determines which.
@@ -229,6 +240,18 @@ export class Feed {
     if (post.type === 'offer') this.listener.onCurrent();
   }
 
+  /**
+   * Whether a hole in the event log needs a gap depends on the reader's position, so a feed that is ahead of the shared
+   * stream cannot rely on that stream. True if the post skips an event that the feed has delivered, which may have been
+   * lost since, or reports a hole that the feed may have passed.
+   * @param {Post} post
+   */
+  #disagreesWith(post) {
+    if (precedes(this.#sharedId, this.#deliveredId) && precedes(this.#deliveredId, post.id)) return true;
+    if (post.type !== 'event' || this.selection.channelOf(post.event) === undefined) return false;
+    return this.position.isAheadOf(idBeforeHole(post.event));
+  }
+
   /** @param {StreamEvent} event */
   #readSharedEvent(event) {
     const isSelected = this.selection.channelOf(event) !== undefined;
@@ -238,12 +261,6 @@ export class Feed {
     if (isSelected && mayBeRestricted) return this.#loseTrack();
     // This presence list may be older than the one that the page has, so the feed requests a new one itself.
     if (isSelected && isPresenceList(event) && this.position.isAheadOf(event.id)) return this.#loseTrack();
-    // The feed may have passed this hole already, or have started after it. Its own request shows whether a gap is due.
-    if (isSelected && this.position.isAheadOf(idBeforeHole(event))) {
-      // The leader makes no offer on a stream that had a gap.
-      this.#group.wishSoon({ reopen: true });
-      return this.#loseTrack();
-    }
     // Events that the node generates repeat the previous ID, which may be a publisher's ID from another channel.
     const hasOwnId = isSelected && event.type !== 'gap' && event.type !== 'clients';
     if (isUnknownId(event) && isNodeId(event.id)) this.position.id = event.id;
@@ -374,6 +391,7 @@ export class Feed {
     if (isPresenceList(event)) this.#listedChannels.add(named.channel);
     const followsList = PRESENCE_CHANGES.includes(event.type) && this.#listedChannels.has(named.channel);
     if (!this.position.add(event.identity) && !followsList) return;
+    if (event.identity) this.#deliveredId = event.id;
     const mayBeLast = event.reason && patterns.length === 0;
     this.listener.onMove();
     if (mayBeLast && names.length === 1) return this.#finish(named);

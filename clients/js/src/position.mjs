@@ -47,8 +47,7 @@ export class Position {
    * @param {string} id
    */
   isAheadOf(id) {
-    const isPlain = (/** @type {string} */ each) => isNodeId(each) && !each.includes('~');
-    return id !== this.id && isPlain(id) && isPlain(this.id) && covers(parseVector(this.id), parseVector(id));
+    return precedes(id, this.id);
   }
 
   /**
@@ -107,6 +106,16 @@ export class Position {
     if (mayHaveRuns && position.#hasEvents) position.replay = new Position();
     return position;
   }
+}
+
+/**
+ * True if both IDs belong to the same sequence, and `first` comes before `second`.
+ * @param {string} first
+ * @param {string} second
+ */
+export function precedes(first, second) {
+  const isPlain = (/** @type {string} */ each) => isNodeId(each) && !each.includes('~');
+  return first !== second && isPlain(first) && isPlain(second) && covers(parseVector(second), parseVector(first));
 }
 
 /**

@@ -98,6 +98,19 @@ test('a subscription that is ahead of the shared stream but has not passed the h
   assert.deepEqual(await eventsAroundSharedHole(opening(1) + message(2) + current(2), rest), ['2', 'gap', '6', '7']);
 });
 
+test('a subscription receives a gap if the shared stream skips an event that the log has lost', async () => {
+  const { clock, requests, late } = await pageThatCatchesUp();
+  const received = [];
+  late.onmessage = ({ data }) => received.push(data);
+  late.ongap = () => received.push('gap');
+  requests[1].send(opening(1) + message(2) + current(2));
+  // The shared stream never had event 2, so its node hides the hole in the run.
+  requests[0].send(message(6));
+  await clock.run(100);
+  requests[1]?.send(opening(2) + hole(2, 5) + message(6) + current(6));
+  assert.deepEqual(received, ['2', 'gap', '6']);
+});
+
 test('a frozen page closes the request of a subscription that is catching up, and repeats it later', async () => {
   const { clock, page, requests, late } = await pageThatCatchesUp();
   page.freeze();

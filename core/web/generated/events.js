@@ -1526,8 +1526,7 @@ var Position = class _Position {
     this.seen = {};
   }
   isAheadOf(id) {
-    const isPlain = (each) => isNodeId(each) && !each.includes("~");
-    return id !== this.id && isPlain(id) && isPlain(this.id) && covers(parseVector(this.id), parseVector(id));
+    return precedes(id, this.id);
   }
   follow(id) {
     if (!this.isAheadOf(id)) this.id = id;
@@ -1556,6 +1555,10 @@ var Position = class _Position {
     return position;
   }
 };
+function precedes(first, second) {
+  const isPlain = (each) => isNodeId(each) && !each.includes("~");
+  return first !== second && isPlain(first) && isPlain(second) && covers(parseVector(second), parseVector(first));
+}
 function isUnknownId({ type, data }) {
   return type === "gap" && parseJson(data)?.reason === "unknown-id";
 }
@@ -1850,6 +1853,8 @@ var Feed = class {
   #backlog = null;
   #isOwner = false;
   #acceptedUntil = 0;
+  #deliveredId = "";
+  #sharedId = "";
   #listedChannels = /* @__PURE__ */ new Set();
   #setbacks = { failures: 0, refusals: 0, lags: 0 };
   constructor(endpoint, selection, position, listener) {
@@ -1924,6 +1929,7 @@ var Feed = class {
     const isInStep = this.#isInStep(post);
     if (!isInStep && post.type === "open") return;
     this.#backlog = [post];
+    this.#sharedId = post.id;
     this.#machine.send(isInStep ? "inStep" : "offered");
     if (isInStep && post.type === "offer" && this.endpoint.options.presence) this.#group.wishSoon({ reopen: true });
   }
@@ -1948,6 +1954,11 @@ var Feed = class {
     return this.#acceptedUntil === 0 || post.type === "event" && this.selection.channelOf(post.event) !== void 0;
   }
   #readPost(post) {
+    if (this.#disagreesWith(post)) {
+      if (post.type === "event" && post.event.type === "gap") this.#group.wishSoon({ reopen: true });
+      return this.#loseTrack();
+    }
+    this.#sharedId = post.id;
     if (post.type === "event") return this.#readSharedEvent(post.event);
     if (post.type === "current" && this.position.isAheadOf(post.id)) return this.#loseTrack();
     if (isNodeId(post.id)) this.position.follow(post.id);
@@ -1960,16 +1971,17 @@ var Feed = class {
     }
     if (post.type === "offer") this.listener.onCurrent();
   }
+  #disagreesWith(post) {
+    if (precedes(this.#sharedId, this.#deliveredId) && precedes(this.#deliveredId, post.id)) return true;
+    if (post.type !== "event" || this.selection.channelOf(post.event) === void 0) return false;
+    return this.position.isAheadOf(idBeforeHole(post.event));
+  }
   #readSharedEvent(event) {
     const isSelected = this.selection.channelOf(event) !== void 0;
     const hasOtherChannel = event.channels?.some((name) => !this.selection.includes(name));
     const mayBeRestricted = !this.#isOwner && hasOtherChannel && event.restricted !== false;
     if (isSelected && mayBeRestricted) return this.#loseTrack();
     if (isSelected && isPresenceList(event) && this.position.isAheadOf(event.id)) return this.#loseTrack();
-    if (isSelected && this.position.isAheadOf(idBeforeHole(event))) {
-      this.#group.wishSoon({ reopen: true });
-      return this.#loseTrack();
-    }
     const hasOwnId = isSelected && event.type !== "gap" && event.type !== "clients";
     if (isUnknownId(event) && isNodeId(event.id)) this.position.id = event.id;
     else if (isNodeId(event.id) || hasOwnId) this.position.follow(event.id);
@@ -2059,6 +2071,7 @@ var Feed = class {
     if (isPresenceList(event)) this.#listedChannels.add(named.channel);
     const followsList = PRESENCE_CHANGES.includes(event.type) && this.#listedChannels.has(named.channel);
     if (!this.position.add(event.identity) && !followsList) return;
+    if (event.identity) this.#deliveredId = event.id;
     const mayBeLast = event.reason && patterns.length === 0;
     this.listener.onMove();
     if (mayBeLast && names.length === 1) return this.#finish(named);
