@@ -76,7 +76,9 @@ bool Arrivals::hasCome(const Identity& event) const {
 }
 
 std::optional<Identity> Arrivals::missingBefore(const EventView& event) const {
-  const auto is_missing = [&](const Identity& id) { return id.origin != event.id.origin && !hasCome(id); };
+  const auto is_missing = [&](const Identity& id) {
+    return id.number != 0 && id.origin != event.id.origin && !hasCome(id);
+  };
   if (const auto after = predecessorOf(event.idempotency); is_missing(after)) return after;
   const auto posted = PostedEvents::decode(postedOf(event.idempotency));
   const auto missing = std::ranges::find_if(posted.newest, is_missing);
@@ -98,7 +100,7 @@ void Arrivals::lineUp(std::span<const EventView> events, Turn& turn) {
     if (line == lines_.end()) {
       const auto missing = missingBefore(event);
       if (!missing) continue;
-      line = lines_.emplace(event.id.origin, Line{*missing, turn.now_us + kLongestWaitUs}).first;
+      line = lines_.emplace(event.id.origin, Line{*missing}).first;
     }
     line->second.bytes += line->second.entries.emplace_back(Entry::make(event))->footprint();
     line->second.came_us.push_back(turn.now_us);
@@ -108,25 +110,49 @@ void Arrivals::lineUp(std::span<const EventView> events, Turn& turn) {
 }
 
 void Arrivals::passLines(Turn& turn) {
-  const auto is_due = [&](const auto& each) {
-    const Line& line = each.second;
-    return line.until_us <= turn.now_us || line.bytes > journal_.budget() / 4 || hasCome(line.awaited);
-  };
-  for (auto due = std::ranges::find_if(lines_, is_due); due != lines_.end();
-       due = std::ranges::find_if(lines_, is_due)) {
-    const Tag epoch = due->first;
-    const Line line = std::move(lines_.extract(due).mapped());
+  for (auto due = findDueLine(turn.now_us); due != lines_.end(); due = findDueLine(turn.now_us)) {
+    advance(due->second, turn);
+    if (!due->second.entries.empty()) continue;
+    const Identity reached{due->first, due->second.reached};
+    lines_.erase(due);
+    if (reached.number != 0) caught({reached}, turn.now_us);
+  }
+}
+
+/// Prefers a queue that can continue without a gap, and then the oldest, because it may hold what the others await.
+std::map<Tag, Arrivals::Line>::iterator Arrivals::findDueLine(std::int64_t now_us) {
+  auto oldest = lines_.end();
+  for (auto each = lines_.begin(); each != lines_.end(); ++each) {
+    const Line& line = each->second;
+    if (hasCome(line.awaited)) return each;
+    const bool must_give_up = line.came_us.front() + kLongestWaitUs <= now_us || line.bytes > journal_.budget() / 4;
+    const bool is_older = oldest == lines_.end() || line.came_us.front() < oldest->second.came_us.front();
+    if (must_give_up && is_older) oldest = each;
+  }
+  return oldest;
+}
+
+/// Ends the wait for `line.awaited`, with a gap if necessary, and passes the events up to the next one that must wait.
+void Arrivals::advance(Line& line, Turn& turn) {
+  const bool gives_up = !hasCome(line.awaited);
+  if (gives_up) {
     const Loss loss{std::string(line.entries.front()->channel()), line.awaited, 0, true};
-    const bool gives_up = !hasCome(line.awaited);
-    if (gives_up) turn.taken.gaps += journal_.appendLosses({&loss, 1}, !turn.serving, turn.now_us);
-    std::vector<EventView> events;
-    events.reserve(line.entries.size());
-    for (std::size_t i = 0; i < line.entries.size(); ++i) {
-      events.push_back(olderBy(turn.now_us - line.came_us[i], line.entries[i]->view()));
+    turn.taken.gaps += journal_.appendLosses({&loss, 1}, !turn.serving, turn.now_us);
+  }
+  std::vector<EventView> events;
+  for (std::size_t i = 0; i < line.entries.size(); ++i) {
+    const auto event = line.entries[i]->view();
+    if (const auto missing = gives_up && i == 0 ? std::nullopt : missingBefore(event)) {
+      line.awaited = *missing;
+      break;
     }
-    if (gives_up) pass(std::span(events).first(1), turn);
-    lineUp(std::span(events).subspan(gives_up ? 1 : 0), turn);
-    if (line.reached != 0) caught({{epoch, line.reached}}, turn.now_us);
+    events.push_back(olderBy(turn.now_us - line.came_us[i], event));
+  }
+  pass(events, turn);
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    line.bytes -= line.entries.front()->footprint();
+    line.entries.pop_front();
+    line.came_us.pop_front();
   }
 }
 

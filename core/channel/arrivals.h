@@ -32,7 +32,7 @@ namespace sse::channel {
 /// on b names the channel's newest chunk that b had (WriterMark::after). Until that chunk arrives here, the mark and
 /// all later events from b wait. After kLongestWaitUs, the channel's readers receive a `gap` instead. Events from an
 /// event log never wait, because the log has ordered them. A `done` End also waits for the events that were posted to
-/// its run (PostedEvents).
+/// its run (PostedEvents). Waits overlap, so no event waits for longer than kLongestWaitUs.
 ///
 /// Owned by the node's replica, and used on the control thread.
 class Arrivals {
@@ -61,9 +61,8 @@ class Arrivals {
   /// A queue of events from one epoch. The first has a mark whose predecessor, `awaited`, has not arrived.
   struct Line {
     Identity awaited;
-    std::int64_t until_us = 0;
-    std::vector<EntryRef> entries = {};
-    std::vector<std::int64_t> came_us = {};  ///< arrival time of each entry, used to add the wait to its age
+    std::deque<EntryRef> entries = {};
+    std::deque<std::int64_t> came_us = {};  ///< arrival time of each entry, at which its wait begins
     std::size_t bytes = 0;
     std::uint64_t reached = 0;  ///< highest number passed to `caught` while the queue was waiting
   };
@@ -75,6 +74,8 @@ class Arrivals {
   void lineUp(std::span<const EventView> events, Turn& turn);
   void pass(std::span<const EventView> events, Turn& turn);
   void passLines(Turn& turn);
+  [[nodiscard]] std::map<Tag, Line>::iterator findDueLine(std::int64_t now_us);
+  void advance(Line& line, Turn& turn);
   [[nodiscard]] bool hasCome(const Identity& event) const;
   /// Returns an event of another epoch that must precede `event` and has not arrived, if there is one.
   [[nodiscard]] std::optional<Identity> missingBefore(const EventView& event) const;

@@ -282,3 +282,27 @@ TEST_CASE_FIXTURE(Meeting, "an End waits for the posted events of every node, an
     CHECK(live() == "7 gap 2");
   }
 }
+
+TEST_CASE_FIXTURE(Meeting, "the waits of many Ends for a failed node do not add up") {
+  constexpr std::uint64_t kRuns = 2000;
+  std::uint64_t number = 0;
+  const auto receive = [&](std::uint64_t run, const WriterMark& mark) {
+    const auto entry = entryOf("run/" + std::to_string(run), mark);
+    auto view = entry->view();
+    view.id = {kPeer, ++number};
+    view.age_ms = 0;
+    arrivals.take({}, {&view, 1}, true, book.now);
+  };
+  const auto deadline = book.now + Arrivals::kLongestWaitUs;
+  for (std::uint64_t run = 1; run <= kRuns; ++run) {
+    const auto posted = PostedEvents{1, {{kFar, run}}}.encode();
+    receive(run, {.step = Step::Begin, .run = 1, .writer = 1, .count = 1, .timeout_ms = 60'000});
+    if (run == kRuns) ++book.now;
+    receive(run, {.step = Step::End, .ending = Ending::Done, .run = 1, .posted = posted});
+  }
+  CHECK(arrivals.tick(true, deadline - 1).gaps == 0);
+  CHECK(arrivals.tick(true, deadline).gaps == kRuns - 1);
+  CHECK(arrivals.waiting() == 1);
+  CHECK(arrivals.tick(true, deadline + 1).gaps == 1);
+  CHECK(arrivals.waiting() == 0);
+}
