@@ -54,6 +54,7 @@ PriorLoss LogHoles::before(const Mark& mark, const Stamped& stamped, const Run& 
   const auto follows_text = [&](std::uint64_t hole) { return hole != 0 && base + hole >= run.placed; };
   return {.is_possible = follows_text(newest()),
           .is_unbounded = follows_text(newest_unbounded_),
+          .is_reported = follows_text(newest()) && base + newest() < run.unverified_upto,
           .includes_basis = covering(lastReadBy(mark, stamped.id.origin)).has_value()};
 }
 

@@ -55,7 +55,8 @@ bool isAcceptedInLog(const Run& run, const WriterMark& mark, const PriorLoss& lo
 }
 
 bool applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped, const PriorLoss& loss) {
-  const bool leaves_hole_unverified = loss.is_possible && !loss.is_unbounded && abandonsBody(run, mark);
+  const bool has_gap_since_text = loss.is_unbounded || loss.is_reported;
+  const bool leaves_hole_unverified = loss.is_possible && !has_gap_since_text && abandonsBody(run, mark);
   if (loss.is_possible && run.body.complete) run.unverified_upto = stamped.position;
   const bool begins = mark.run != run.id || run.deleted;
   if (begins) run.begin(mark.run, stamped, mark.step == Step::Begin);
@@ -68,7 +69,7 @@ bool applyFromLog(Run& run, const WriterMark& mark, const Stamped& stamped, cons
     run.changeWriter(mark);
     if (mark.bodyName() != run.body.name) {
       const bool cuts_body = !begins && mark.step == Step::Open && !run.body.complete;
-      if (cuts_body && !loss.is_unbounded) run.needs_gap = true;
+      if (cuts_body && !has_gap_since_text) run.needs_gap = true;
       run.beginBody(mark, stamped.id);
     }
     run.body.of_earlier_run = false;

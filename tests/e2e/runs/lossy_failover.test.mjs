@@ -102,9 +102,8 @@ scenario(
     await waiting;
     for (const body of ['5,', '6,', '7,']) await write(behind, open, body);
     await write(behind, '/publish/run', '8');
-    // The request opens its body twice, and the abandoned first attempt causes the second gap.
-    assert.equal(await textAt(stage, behind), '0,gapgap4,5,6,7,8[done]');
-    assert.equal(await textAt(stage, ahead), '0,gapgap4,5,6,7,8[done]');
+    assert.equal(await textAt(stage, behind), '0,gap4,5,6,7,8[done]');
+    assert.equal(await textAt(stage, ahead), '0,gap4,5,6,7,8[done]');
   },
   options,
 );
