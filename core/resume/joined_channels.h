@@ -19,6 +19,9 @@ class JoinedChannels final : public Channels {
 
   [[nodiscard]] std::optional<std::uint64_t> positionOf(const Identity& name) const override;
   [[nodiscard]] bool isSkipped(const Identity& name) const override { return journal_.history().isSkipped(name); }
+  [[nodiscard]] bool isLostInHole(std::uint64_t position) const override {
+    return journal_.runs().holeCovering(position).has_value();
+  }
   [[nodiscard]] bool followsLog() const override { return journal_.names().followsLog(); }
   [[nodiscard]] bool isCountedByLog() const override;
   [[nodiscard]] std::uint64_t first() const override { return journal_.names().base(); }

@@ -260,6 +260,13 @@ bool namesEnd(const Start& start, const Channels& channels) {
   return false;
 }
 
+/// Returns true if the client may be reading a later run than those that this node knows, because the node has not read
+/// that far in the event log, or because a failover has lost that run. Status 204 would silently cut it short.
+bool mayBeInUnknownRun(const Start& start, const Channels& channels) {
+  if (!channels.followsLog() || !start.after) return false;
+  return *start.after > channels.head() || channels.isLostInHole(*start.after);
+}
+
 void followRuns(Start& start, const ResumeRequest& request, const Channels& channels) {
   const bool live = !start.after;
   bool growing = false;
@@ -277,6 +284,7 @@ void followRuns(Start& start, const ResumeRequest& request, const Channels& chan
     over = over && run->ended() && hasMark(start, channels.name(i), run->last, run->last_id);
     enterRun(start, i, *run, request, channels);
   }
+  if (over && request.takes_gaps && mayBeInUnknownRun(start, channels)) over = false;
   // A client from another node may be positioned at the end of the run and still lack earlier events.
   const bool lacks = start.basis == Start::Basis::OtherNode && !start.gaps.empty() && !namesEnd(start, channels);
   start.nothing = (over && !lacks && !start.since.empty()) || (request.growing && !request.resumes() && !growing);

@@ -58,6 +58,8 @@ class Channels {
   [[nodiscard]] virtual std::optional<std::uint64_t> positionOf(const Identity& name) const = 0;
   /// True if the event log has skipped the number of `name`: the event that the client received there was lost.
   [[nodiscard]] virtual bool isSkipped(const Identity& /*name*/) const { return false; }
+  /// True if a hole in the event log reports the event at `position` as lost.
+  [[nodiscard]] virtual bool isLostInHole(std::uint64_t /*position*/) const { return false; }
   /// True if an event log numbers the events and retains those that were evicted from memory. The stream then reads
   /// them from the log, and only the log can determine that an event is lost.
   [[nodiscard]] virtual bool followsLog() const = 0;

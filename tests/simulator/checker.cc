@@ -148,6 +148,10 @@ void Checker::onGap(Reading& reading) {
   reading.told = true;
 }
 
+void Checker::onNoContent(Reading& reading) {
+  if (has_log_ && !reading.between_runs && !reading.after_gap) onDamage(reading, "204 in the middle of a run");
+}
+
 void Checker::onEvent(Reading& reading, const channel::Entry& entry, const Tag& process) {
   if (rng_.tracing()) rng_.trace("    ", channel::identityText(entry.identity()), " ", described(entry));
   noteAcceptedMark(entry.identity().number);

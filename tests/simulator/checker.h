@@ -87,6 +87,8 @@ class Checker {
 
   // What readers get.
   void onGap(Reading& reading);
+  /// The reader has received status 204, after which a client does not reconnect.
+  void onNoContent(Reading& reading);
   void onEvent(Reading& reading, const channel::Entry& entry, const Tag& process);
   /// At the end, for a stream that is still open.
   void checkHasBody(const Reading& reading, std::size_t body);

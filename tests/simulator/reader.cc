@@ -45,6 +45,7 @@ void Reader::plan() {
   const auto* start = std::get_if<resume::Start>(&planned);
   if (start == nullptr) return ask(planned);
   if (start->nothing) {
+    checker_.onNoContent(reading_);
     over_ = true;
     return disconnect();
   }

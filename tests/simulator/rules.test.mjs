@@ -73,6 +73,12 @@ const rules = {
     'if (leaves_hole_unverified)',
     'if (false)',
   ],
+  'a reader of a lost run does not receive 204': [
+    'failover',
+    'resume/planner.cc',
+    ' || channels.isLostInHole(*start.after)',
+    '',
+  ],
   'a body goes on by its bytes': ['relay', 'channel/runs/mark_intake.cc', 'if (rest) entry = rest;', ''],
   'another body has to fit': ['relay', 'channel/runs/relay_rules.cc', '.gap = !fits}', '.gap = false}'],
   'a body that loses becomes a gap': [

@@ -409,7 +409,9 @@ Runs::Older Runs::judgeOlder(const Entry& entry, const Query& query) const {
   if (entry.step() == Step::None && !is_hole_for_one_channel) return Older::Shown;
   const base::Lock lock(parts_.mutex);
   if (is_hole_for_one_channel) {
-    // Such a stream finishes with its run, so later holes do not concern it.
+    // Such a stream finishes with its run, so later holes concern it only if it has received a lost event.
+    const auto survivor = survivorOf(entry.view());
+    if (survivor && query.after > parts_.names.base() + *survivor) return Older::Shown;
     const Run* run = stored(*query.logs.front()).run();
     return run != nullptr && run->ended() && run->last < entry.position() ? Older::Hidden : Older::Shown;
   }

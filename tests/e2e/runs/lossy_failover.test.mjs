@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { hasGap } from '../../harness/cut_off.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
-import { assertRefused, has, key, Put, put, readAll, runStateOf, shown } from '../../harness/runs.mjs';
+import { assertRefused, has, isIn, key, Put, put, readAll, runStateOf, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -28,8 +28,8 @@ async function proxyTo(stage, server) {
 }
 
 /**
- * Calls `kept(ahead)`, whose writes survive, and `lost(ahead)`, whose writes do not. It returns after the failover.
- * `behind` cannot reach Redis until `reconnect` is called.
+ * Calls `kept(ahead, behind)`, whose writes survive, and `lost(ahead)`, whose writes do not. It returns after the
+ * failover. `behind` cannot reach Redis until `reconnect` is called.
  */
 async function failOver(stage, kept, lost) {
   const master = await redisServer(stage, ['--repl-diskless-sync-delay', '0']);
@@ -44,7 +44,7 @@ async function failOver(stage, kept, lost) {
   const readers = await Promise.all([ahead, behind].map((node) => stage.subscribe(node, '/subscribe/news')));
   await until('the replica is linked', async () => /link_status:up/.test(await replica.cli('info')), 30_000);
 
-  await kept(ahead);
+  await kept(ahead, behind);
   await has(behind, 'run', 1);
   const written = await offsetOf(master);
   await until('the replica has the first chunk', async () => (await offsetOf(replica)) >= written);
@@ -154,6 +154,25 @@ scenario(
       assertRefused(response, 409, 'offset-mismatch');
       assert.equal(response.bytes, 2);
     }
+  },
+  options,
+);
+
+scenario(
+  'a node that knows only the previous run does not finish the stream of a reader of the next one',
+  async (stage) => {
+    let lastEventId;
+    const { behind, reconnect } = await failOver(
+      stage,
+      (node, other) => write(node, '/publish/run', 'previous').then(() => isIn(other, 'run', 'done')),
+      async (node) => (lastEventId = (await put(node, `${paused}&new=true`, 'next', key())).id),
+    );
+    const resume = () => readAll(stage, behind, '/subscribe/run', { lastEventId });
+    const early = await resume();
+    assert.equal(early.status, 200);
+    lastEventId = early.blocks.findLast(({ id }) => id)?.id ?? lastEventId;
+    await reconnect();
+    assert.deepEqual(shown(await resume()), ['gap']);
   },
   options,
 );

@@ -138,7 +138,9 @@ async function losesWrites(stage, { nodes, detach }) {
   for (const channel of ['resent', 'cut', 'untouched']) await write(a, channel, 'pause', 0, 'a');
   const kept = offsetOf(await expect(201, a, 'PUT', 'stream', 'a'));
   const live = await stage.subscribe(b, '/subscribe/resent');
+  const earlierRun = await put(a, '/publish/renewed', 'a');
   const switchServers = await detach();
+  const lostRun = await put(a, '/publish/renewed?new=true&end=pause&writer_timeout=5m', 'b', key());
   for (const channel of ['resent', 'cut']) await write(a, channel, 'pause', 1, 'b');
   const lost = offsetOf(await expect(204, a, 'POST', 'stream', 'b'));
   await write(a, 'vanished', 'true', 0, 'a', '1s');
@@ -161,6 +163,10 @@ async function losesWrites(stage, { nodes, detach }) {
     assert.equal(await textAt(stage, node, 'untouched'), 'a b [done]');
     assert.equal(await textAt(stage, node, 'cut'), 'a gap [done]');
     assert.equal(await textAt(stage, node, 'vanished'), 'gap [lost]');
+    const resumeRenewed = ({ id }) => readAll(stage, node, '/subscribe/renewed', { lastEventId: id });
+    const notified = await resumeRenewed(lostRun);
+    assert.deepEqual(shown(notified), ['gap']);
+    for (const last of [notified.events[0], earlierRun]) assert.equal((await resumeRenewed(last)).status, 204);
     assert.equal(await contentOf(node, 'stream'), 'ac');
     assert.equal(await contentOf(node, 'stream', kept), 'c');
     await expect(410, node, 'GET', `stream?offset=${lost}`);
@@ -171,7 +177,7 @@ async function losesWrites(stage, { nodes, detach }) {
   assert.notEqual(refused.code, 0);
   assert.match(refused.stderr, /--accept-incomplete-values/);
   const { stderr } = await exported(a, '--skip-durable-streams', '--accept-incomplete-values');
-  assert.match(stderr, /skipped 2 finished runs[^]*, 2 finished runs,/);
+  assert.match(stderr, /skipped 2 finished runs[^]*, 3 finished runs,/);
 }
 
 for (const [name, start] of Object.entries(fixtures)) {
