@@ -108,9 +108,14 @@ Totals Listing::totals() const {
   const base::Lock lock(parts_.mutex);
   const auto& store = parts_.store;
   const auto& retention = parts_.retention;
-  return {store.channels().size(),   store.events(),     store.bytes(),
-          retention.limits().budget, retention.losses(), retention.runs,
-          retention.evictableBytes()};
+  return {store.channels().size(),
+          store.events(),
+          store.bytes(),
+          retention.limits().budget,
+          retention.losses(),
+          retention.runs,
+          retention.evictableBytes(),
+          retention.holes.boundedCount()};
 }
 
 }  // namespace sse::channel

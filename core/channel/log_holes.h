@@ -27,6 +27,7 @@ class LogHoles {
   /// Forgets the holes after `survivor`, because the log has lost them too.
   void dropAfter(std::uint64_t survivor);
 
+  [[nodiscard]] std::size_t boundedCount() const { return survivors_.size(); }
   /// These return 0 if there is no such hole.
   [[nodiscard]] std::uint64_t newest() const;
   [[nodiscard]] std::uint64_t newestUnbounded() const { return newest_unbounded_; }

@@ -144,9 +144,11 @@ struct RunCounts {
   std::size_t written = 0;  ///< of these, those that are not made of Edits, and so may be lost
   std::size_t ended = 0;
   std::size_t states = 0;               ///< channels with a LocalRunState, which includes deleted ones
-  std::size_t state_bytes = 0;          ///< memory of those that grow or are made of Edits, besides their events
+  std::size_t state_bytes = 0;          ///< memory of open, edited and vanished runs, besides their events
   std::array<std::uint64_t, 4> ends{};  ///< since the start, by Ending
   std::uint64_t left_out = 0;           ///< marks that did not count, since the start
+  std::size_t vanished = 0;             ///< see VanishedRuns
+  std::uint64_t ends_deferred = 0;      ///< how often Runs::kMaxForcedEnds was reached, since the start
 };
 
 /// What the whole journal holds.
@@ -155,7 +157,8 @@ struct Totals {
   std::size_t budget = 0;  ///< most bytes, as the limits say now
   Losses lost;
   RunCounts runs = {};
-  std::size_t evictable = 0;  ///< see Retention::evictableBytes
+  std::size_t evictable = 0;      ///< see Retention::evictableBytes
+  std::size_t bounded_holes = 0;  ///< see LogHoles
 };
 
 }  // namespace sse::channel

@@ -176,7 +176,7 @@ class Retention {
   LogHoles holes;
   /// Number of the newest hole that has taken events which this node had already read, or 0.
   std::uint64_t witnessed_hole = 0;
-  VanishedRuns vanished;
+  VanishedRuns vanished{runs};
 
   /// Returns the position up to which the event log may contain runs unknown to this node, or 0 if there are none.
   [[nodiscard]] std::uint64_t unknownUpto() const { return unknown_upto_ > log_begins ? unknown_upto_ : 0; }

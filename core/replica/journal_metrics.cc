@@ -38,6 +38,12 @@ JournalMetrics::JournalMetrics(Metrics& metrics)
       ended_(metrics.gauge("sse_channel_ended", "ended runs that the node still remembers")),
       names_(
           metrics.counter("sse_channel_ended_forgotten_total", "ended runs forgotten early because of grow.max_ended")),
+      vanished_(metrics.gauge("sse_channel_vanished_runs",
+                              "runs that a storage failover has lost entirely, and that have not restarted or ended")),
+      ends_deferred_(metrics.counter("sse_channel_ends_deferred_total",
+                                     "checks that found more evicted or vanished runs than they could end at once")),
+      holes_(metrics.gauge("sse_channel_bounded_holes",
+                           "storage crashes and failovers for which the node remembers the last surviving event")),
       left_out_(metrics.counter("sse_channel_left_out_total",
                                 "chunks and other run records that were discarded, for example because their writer "
                                 "had moved to another node")) {
@@ -67,6 +73,9 @@ void JournalMetrics::update(const channel::Totals& totals) {
     advance(*ends_.at(i), counted_.runs.ends.at(i), totals.runs.ends.at(i));
   growing_.set(static_cast<std::int64_t>(totals.runs.growing));
   ended_.set(static_cast<std::int64_t>(totals.runs.ended));
+  vanished_.set(static_cast<std::int64_t>(totals.runs.vanished));
+  advance(ends_deferred_, counted_.runs.ends_deferred, totals.runs.ends_deferred);
+  holes_.set(static_cast<std::int64_t>(totals.bounded_holes));
 }
 
 }  // namespace sse::replica

@@ -33,6 +33,9 @@ class JournalMetrics {
   Gauge& growing_;
   Gauge& ended_;
   Counter& names_;
+  Gauge& vanished_;
+  Counter& ends_deferred_;
+  Gauge& holes_;
   Counter& left_out_;
   std::array<Counter*, 4> ends_{};  ///< indexed by channel::Ending
   channel::Totals counted_;         ///< the totals passed to the previous update()

@@ -21,8 +21,6 @@ constexpr std::int64_t kDoubtUs = 60'000'000;
 /// A channel whose Edits the event log has evicted counts as expired if it has less than this time left to live. The
 /// event log's age limit evicts an Edit at about the time when its channel expires.
 constexpr std::int64_t kMinKeptMs = 2000;
-/// Limits how many runs `endEvicted` and `endVanished` end in one call, because they hold the journal's lock.
-constexpr std::size_t kMaxForcedEnds = 1024;
 
 /// Returns false if the entry precedes the query's start position in every log that contains it.
 bool isSince(const Entry& entry, const Query& query) {
@@ -71,6 +69,13 @@ DroppedEdits droppedOf(const StoredLog& log, std::int64_t now_us, std::int64_t u
     dropped.values.emplace(name, value);
   }
   return dropped;
+}
+
+/// Returns true, and counts it, if another forced End has to wait for the next check.
+bool defersForcedEnd(Retention& retention) {
+  if (retention.overdue.size() < Runs::kMaxForcedEnds) return false;
+  ++retention.runs.ends_deferred;
+  return true;
 }
 
 bool isAmong(const Identity& event, const std::vector<Identity>& highest) {
@@ -298,7 +303,7 @@ void Runs::endEvicted(std::uint64_t position) {
   const base::Lock lock(parts_.mutex);
   auto& overdue = parts_.retention.overdue;
   for (const auto& [last_mark, log] : parts_.retention.idleRuns()) {
-    if (last_mark > position || overdue.size() >= kMaxForcedEnds) break;
+    if (last_mark > position || defersForcedEnd(parts_.retention)) break;
     const Run& run = *log->run();
     // Posted events have no marks. If the log still has some, a new mark shows later nodes that they belong to a run.
     const bool has_events = parts_.names.positionOf(run.touched_id).value_or(0) > position;
@@ -309,22 +314,22 @@ void Runs::endEvicted(std::uint64_t position) {
 void Runs::endVanished(std::int64_t now_us) {
   const base::Lock lock(parts_.mutex);
   auto& retention = parts_.retention;
-  auto& vanished = retention.vanished.by_channel;
-  for (auto next = vanished.begin(); next != vanished.end() && retention.overdue.size() < kMaxForcedEnds;) {
-    const auto& [channel, record] = *next;
-    const StoredLog* log = parts_.store.find(channel);
+  const auto& store = parts_.store;
+  retention.vanished.visitNext([&](const std::string& channel, const VanishedRuns::Record& record) {
+    using Action = VanishedRuns::Action;
+    const StoredLog* log = store.find(channel);
     const LocalRunState* state = log != nullptr ? log->growth.get() : nullptr;
     // Any accepted mark or deletion since the failover has decided what becomes of the channel.
     const auto lost_at = parts_.names.positionOf(record.last_activity);
     if (state == nullptr || !lost_at || state->run.edited || std::max(state->run.last, state->run.placed) > *lost_at) {
-      next = vanished.erase(next);
-      continue;
+      return Action::Remove;
     }
-    if (!state->skips && record.isOverdue(retention.silence_from_us, now_us)) {
-      retention.overdue.push_back(entryOf(channel, record.end()));
-    }
-    ++next;
-  }
+    if (state->run.id >= record.run) return Action::Remove;  // another failover has restored the run
+    if (state->skips || !record.isOverdue(retention.silence_from_us, now_us)) return Action::Keep;
+    if (defersForcedEnd(retention)) return Action::Stop;
+    retention.overdue.push_back(entryOf(channel, record.end()));
+    return Action::Keep;
+  });
 }
 
 std::uint64_t Runs::logBegins() const {

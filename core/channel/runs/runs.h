@@ -87,6 +87,9 @@ struct Placement {
 /// mark.h defines writers, bodies, the values of Edits, and the kinds of marks, such as Begin and End.
 class Runs {
  public:
+  /// Limits how many runs `endEvicted` and `endVanished` end in one call, because they hold the journal's lock.
+  static constexpr std::size_t kMaxForcedEnds = 1024;
+
   explicit Runs(Parts& parts) : parts_(parts) {}
 
   // Functions for writers.

@@ -1,19 +1,22 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
 
+#include "channel/reading.h"
 #include "channel/runs/mark.h"
 #include "channel/runs/run.h"
 
 namespace sse::channel {
 
 /// The runs of which a failover of the event log has lost every mark. Unless the writer starts over within its timeout,
-/// such a run must be ended as `lost`, or else its readers would wait forever. Each record replaces the larger state of
-/// the run, so the limits on runs also bound this list. Owned by Retention, and used under the journal's lock.
-struct VanishedRuns {
+/// such a run must be ended as `lost`, or else its readers would wait forever. A channel has at most one record, which
+/// counts toward `grow.state_budget`. Owned by Retention, and used under the journal's lock.
+class VanishedRuns {
+ public:
   struct Record {
     std::uint64_t run = 0;
     Identity last_activity;
@@ -28,12 +31,46 @@ struct VanishedRuns {
       return {.step = Step::End, .ending = Ending::Lost, .run = run, .after = last_activity};
     }
   };
+  enum class Action : std::uint8_t { Keep, Remove, Stop };
+  static constexpr std::size_t kMaxVisited = 8192;
+
+  /// Keeps the number and the memory of its records up to date in `counts`, which must outlive this object.
+  explicit VanishedRuns(RunCounts& counts) : counts_(counts) {}
 
   void add(const std::string& channel, const Run& run, std::int64_t now_us) {
-    by_channel.insert_or_assign(channel, Record{run.id, run.touched_id, now_us, run.timeout_ms});
+    if (!records_.insert_or_assign(channel, Record{run.id, run.touched_id, now_us, run.timeout_ms}).second) return;
+    ++counts_.vanished;
+    counts_.state_bytes += bytesOf(channel);
   }
 
-  std::map<std::string, Record> by_channel;
+  /// Calls `decide(channel, record)` for up to kMaxVisited records, and applies the Action that it returns. The next
+  /// call continues where this one has stopped, or starts over if it has reached the last record.
+  template <typename Decide>
+  void visitNext(const Decide& decide) {
+    auto next = records_.lower_bound(next_channel_);
+    for (std::size_t visited = 0; next != records_.end() && visited < kMaxVisited; ++visited) {
+      const Action action = decide(next->first, next->second);
+      if (action == Action::Stop) break;
+      if (action == Action::Keep) {
+        ++next;
+        continue;
+      }
+      --counts_.vanished;
+      counts_.state_bytes -= bytesOf(next->first);
+      next = records_.erase(next);
+    }
+    next_channel_ = next != records_.end() ? next->first : std::string();
+  }
+
+ private:
+  static std::size_t bytesOf(const std::string& channel) {
+    constexpr std::size_t kOverhead = 64;  // the map's node and the allocator's headers
+    return kOverhead + sizeof(std::string) + channel.size() + sizeof(Record);
+  }
+
+  RunCounts& counts_;
+  std::map<std::string, Record> records_;  ///< by channel
+  std::string next_channel_;
 };
 
 }  // namespace sse::channel

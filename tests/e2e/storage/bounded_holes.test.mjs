@@ -172,6 +172,8 @@ async function losesWrites(stage, { nodes, detach }) {
     await expect(410, node, 'GET', `stream?offset=${lost}`);
   }
 
+  assert.equal(await a.metric('sse_channel_bounded_holes'), 1);
+  await until('only one vanished run has not ended', async () => (await a.metric('sse_channel_vanished_runs')) === 1);
   await warns(a, /values-incomplete/);
   const refused = await run(['export', '-', urlOf(a), '--skip-durable-streams']);
   assert.notEqual(refused.code, 0);
