@@ -161,8 +161,8 @@ bool Intake::addEvent(const EntryRef& entry, Arrival arrival) {
 void Intake::noteHoleInLog(const Entry& hole, std::int64_t now_us) {
   const auto survivor = survivorOf(hole.view());
   if (survivor && names_.base() + *survivor < store_.head()) {
-    retention_.witnessed_hole = hole.identity().number;
     marks.rollBack(names_.base() + *survivor, now_us);
+    retention_.witnessed_hole = hole.identity().number;
   }
   retention_.holes.add(hole.view());
 }

@@ -61,21 +61,34 @@ bool hasChangedAfter(const StoredLog& log, std::uint64_t position) {
 }  // namespace
 
 void MarkIntake::rollBack(std::uint64_t survivor, std::int64_t now_us) {
+  const auto number = names_.nameOf(survivor).number;
+  // The log has returned to a server with events that an earlier hole reported as lost. They may be in any channel.
+  const bool restores_events = retention_.holes.covering(number).has_value();
   // An unbounded hole changes the rules for every run, so losing one affects them all.
-  const bool affects_all = unboundedLoss() > survivor;
-  if (affects_all) loss_anywhere_ = 0;
-  retention_.distrustLog(names_.base(), names_.nameOf(survivor).number);
+  const bool loses_unbounded_hole = unboundedLoss() > survivor;
+  const bool affects_all = restores_events || loses_unbounded_hole;
+  if (loses_unbounded_hole) loss_anywhere_ = 0;
+  retention_.distrustLog(names_.base(), number);
+  std::vector<StoredLog*> affected;
   store_.channels().each([&](StoredLog& log) {
     if (!log.growth) log.recovered = false;
     if ((!log.growth && !log.deleted) || (!affects_all && !hasChangedAfter(log, survivor))) return;
     if (const Run* run = log.run(); run != nullptr && !run->edited && run->start > survivor) {
       retention_.vanished.add(log.name(), *run, now_us);
     }
-    runStateOf(log);
-    retention_.forgetRunState(log);
-    runStateOf(log).skips = true;
-    skipped_.push_back(log.name());
+    affected.push_back(&log);
   });
+  if (affects_all) {
+    const LogHoles surviving_holes = retention_.holes;
+    retention_.startAnew(store_.head());
+    retention_.holes = surviving_holes;
+  }
+  for (StoredLog* log : affected) {
+    runStateOf(*log);
+    retention_.forgetRunState(*log);
+    runStateOf(*log).skips = true;
+    skipped_.push_back(log->name());
+  }
 }
 
 LocalRunState& MarkIntake::runStateOf(StoredLog& log) {

@@ -35,7 +35,13 @@ async function onPostgres(stage) {
       await storage.pooler.moveTo(replica);
     };
   };
-  return { nodes, detach };
+  const switchBack = async () => {
+    await server.start();
+    await storage.pooler.pause();
+    await replica.kill();
+    await storage.pooler.moveTo(server);
+  };
+  return { nodes, detach, switchBack };
 }
 
 async function onRedis(stage, batch) {
@@ -191,3 +197,33 @@ for (const [name, start] of Object.entries(fixtures)) {
   test('a failover that loses nothing does not disturb runs, Durable Streams or exports', losesNothing);
   test('after a failover that loses writes, all nodes continue from what the log has', losesWrites);
 }
+
+scenario(
+  'postgres: after a return to the old primary, all nodes continue from the writes that had seemed lost',
+  async (stage) => {
+    const { nodes, detach, switchBack } = await onPostgres(stage);
+    const [a, b] = nodes;
+    await set(a, 's/1', 'value');
+    await write(a, 'run', 'pause', 0, 'a');
+    await expect(201, a, 'PUT', 'stream', 'a');
+    const switchServers = await detach();
+    await write(a, 'run', 'pause', 1, 'b');
+    await write(a, 'finished', 'true', 0, 'a');
+    await expect(204, a, 'POST', 'stream', 'b');
+    await failOver(stage, nodes, switchServers);
+    assert.equal(await contentOf(a, 'stream'), 'a');
+    // This node has never seen the writes that return.
+    await b.restart();
+    assert.equal(await contentOf(b, 'stream'), 'a');
+
+    await failOver(stage, nodes, switchBack);
+    await write(a, 'run', 'true', 0, 'abc');
+    await expect(204, b, 'POST', 'stream', 'c');
+    for (const node of nodes) {
+      assert.equal(await textAt(stage, node, 'run'), 'a b c [done]');
+      assert.equal(await textAt(stage, node, 'finished'), 'a [done]');
+      assert.equal(await contentOf(node, 'stream'), 'abc');
+    }
+  },
+  { seconds: 120, skip: transports.postgres.skip },
+);
