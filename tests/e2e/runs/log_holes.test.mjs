@@ -74,22 +74,21 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
     async (stage) => {
       const { nodes, proxy, storage } = await startWithCutOff(stage, transport);
       const [near, far] = nodes;
-      const upload = async (node, end, body) => {
-        const response = await send(node, 'PUT', `/publish/run?end=${end}&writer_timeout=5m`, body, key());
-        assert.equal(response.status, 200);
-      };
+      const path = '/publish/run?writer_timeout=10m';
       const other = await stage.subscribe(far, '/subscribe/other');
-      await upload(near, 'pause', 'a');
+      // Without a connected writer, the eviction would end the run.
+      const writer = new Put(stage, near, path, key()).write('a');
       await has(far, 'run', 1);
       proxy.cut();
-      await upload(near, 'pause', 'ab');
+      writer.write('b');
+      await has(near, 'run', 2);
       const lastEventId = (await send(near, 'POST', '/publish/other', 'x')).json().id;
       await storage.keepLastEntry();
       proxy.restore();
       assert.equal((await other.next(20_000)).event, 'gap');
       await other.next();
 
-      await upload(far, 'true', 'ab');
+      assert.equal((await send(far, 'PUT', path, 'ab', key())).status, 200);
       const resumeAt = async (node) => shown(await readAll(stage, node, '/subscribe/run', { lastEventId }));
       assert.deepEqual(await resumeAt(far), ['gap', 'b', '[done]']);
       assert.deepEqual(await resumeAt(near), ['gap', '[done]']);
