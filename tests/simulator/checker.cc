@@ -59,7 +59,10 @@ void Checker::noteMade(const channel::Entry& entry, const Identity& id) {
       mark.basis.found != channel::Basis::Found::GrowingRun) {
     const auto next = states_before_.upper_bound(mark.basis.read);
     const auto last_read = next != states_before_.end() ? next->second.run.last : open.last;
-    has_replaced_forgotten_run_ = has_replaced_forgotten_run_ || last_read <= evicted_;
+    if (last_read <= evicted_ && !has_replaced_forgotten_run_) {
+      has_replaced_forgotten_run_ = true;
+      ++tally_.unchecked;
+    }
   }
   if (mark.step != Step::Begin && mark.step != Step::Open) return;
   const auto index = parseNumber<std::size_t>(mark.about).value();

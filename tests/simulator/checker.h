@@ -66,7 +66,8 @@ class Checker {
     std::uint64_t accepted = 0;
     std::uint64_t letters = 0;
     std::uint64_t gaps = 0;
-    std::uint64_t whole = 0;  ///< `done` without a gap before
+    std::uint64_t whole = 0;      ///< `done` without a gap before
+    std::uint64_t unchecked = 0;  ///< simulations whose checks stopped early; see `has_replaced_forgotten_run_`
   };
   Checker(const Rng& rng, bool has_log, Tally& tally) : rng_(rng), has_log_(has_log), tally_(tally) {}
 

@@ -30,11 +30,13 @@ void simulate(Simulation::Kind kind, std::uint64_t percent) {
   }
   for (const auto& [fault, count] : faults) MESSAGE(fault, ": ", count, " times");
   MESSAGE(simulations, " simulations: ", tally.accepted, " bodies got 200, readers got ", tally.letters, " letters, ",
-          tally.gaps, " gaps, and ", tally.whole, " times `done` without a gap");
+          tally.gaps, " gaps, and ", tally.whole, " times `done` without a gap; ", tally.unchecked,
+          " were not fully checked");
   // Else a product that refuses all, or tells nothing but gaps, would pass.
   // A body that is sent with pauses takes more steps, so fewer are complete when a simulation ends.
   CHECK(tally.accepted > simulations / (kind.pauses ? 3 : 2));
   CHECK(tally.whole > simulations / 2);
+  CHECK(tally.unchecked <= (kind.evicts ? simulations / 10 : 0));
 }
 
 }  // namespace

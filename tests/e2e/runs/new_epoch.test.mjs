@@ -206,7 +206,7 @@ onRedis(
     await until('the resent body is stored', async () => (await resend()).status === 200);
     const textAt = async (node) => shown(await readAll(stage, node, '/subscribe/run')).join('');
     const text = await textAt(early);
-    assert.equal(text.replaceAll('gap', ''), 'one,two,three,four[done]');
+    assert.equal(text, 'one,two,three,four[done]');
     assert.equal(await textAt(late), text);
   },
   { seconds: 120 },
