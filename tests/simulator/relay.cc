@@ -115,6 +115,9 @@ class Relay final : public Transport {
     const auto is_handed_on = [&](const EventView& event) { return event.id.origin != tagOf(from); };
     if (!read.losses.empty() || std::ranges::any_of(events, is_handed_on)) link.caught = false;
     if (moved) parts_.nodes[to]->receive(PeerEvents{"", read.batch, {}, false, read.losses});
+    // A posted event that overtakes the Begin is missing from the run on this node, so a gap is correct.
+    const auto state = parts_.nodes[to]->journal.runs().state(kRun);
+    if (state.plain && !state.run.begun()) parts_.checker.expects_no_gap = false;
     if (!all) return true;
     PeerCaught caught;
     bool raised = false;

@@ -81,6 +81,7 @@ TEST_CASE("seeds that found rare faults pass") {
   CHECK_MESSAGE(fault_in({}, 17746790541770827153U).empty(), "a lost run revives on a node that never had its bytes");
   CHECK_MESSAGE(fault_in({}, 10768577766183974979U).empty(), "chunks below a raised floor expire while they are read");
   CHECK_MESSAGE(fault_in({.fault_free = true}, 47324).empty(), "a POST into a run passes the run's Begin");
+  CHECK_MESSAGE(fault_in({.fault_free = true, .pauses = true}, 16354920886586295129U).empty(), "the End counts it");
 
   const Simulation::Kind evicting{.has_log = true, .pauses = true, .evicts = true};
   CHECK_MESSAGE(fault_in(evicting, 1215234309426461965U).empty(), "evicted text is resent");
