@@ -195,7 +195,8 @@ ReadinessCheck::Parts Node::readinessParts() {
           .warnings = *warnings_,
           .metrics = parts_.metrics,
           .patience = parts_.values.duration("cluster.start_timeout"),
-          .on_ready = parts_.on_ready};
+          .on_ready = parts_.on_ready,
+          .public_reason = [this](const std::string& reason) { return parts_.plugins.publicReason(reason); }};
 }
 
 StatusReport::Parts Node::statusParts() {
@@ -203,7 +204,7 @@ StatusReport::Parts Node::statusParts() {
       .node = info_,
       .warnings = *warnings_,
       .cluster = [this] { return cluster_.view(); },
-      .not_ready = [this] { return api_.shared().notReady(); },
+      .not_ready = [this] { return readiness_.withDetails(api_.shared().notReady()); },
       .published = api_.counters().published,
       .delivered = loops_.streams().delivered,
       .metrics = parts_.metrics,

@@ -148,6 +148,16 @@ Readiness PluginSet::readiness() const {
   return {};
 }
 
+std::string PluginSet::publicReason(const std::string& reason) const {
+  for (const auto& plugin : plugins_) {
+    const auto prefix = plugin->owner() + ": ";
+    if (!reason.starts_with(prefix)) continue;
+    const char* state = reason.starts_with(prefix + "failed: ") ? "failed" : "not ready";
+    return prefix + state + "; see the node's log or /status";
+  }
+  return reason;
+}
+
 std::vector<PluginStatus> PluginSet::status() const {
   std::vector<PluginStatus> all;
   all.reserve(plugins_.size());

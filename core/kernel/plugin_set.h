@@ -71,6 +71,8 @@ class PluginSet {
   void fail(std::string_view owner, std::string_view what);
   /// Ready if all plugins are; else the reason of the first one that is not.
   [[nodiscard]] Readiness readiness() const;
+  /// If `reason` comes from `readiness`, replaces the plugin's own text, which may quote its settings or its server.
+  [[nodiscard]] std::string publicReason(const std::string& reason) const;
   [[nodiscard]] std::vector<PluginStatus> status() const;
 
   /// The auth plugins in the order of the option `auth`. Valid until `stop`.

@@ -21,9 +21,15 @@ std::string ReadinessCheck::reason() const {
   return reason_;
 }
 
+std::string ReadinessCheck::withDetails(const std::string& text) const {
+  const std::lock_guard lock(mutex_);
+  return text.ends_with(reason_) ? text.substr(0, text.size() - reason_.size()) + detailed_reason_ : text;
+}
+
 void ReadinessCheck::setReason(std::string reason) {
   const std::lock_guard lock(mutex_);
-  reason_ = std::move(reason);
+  reason_ = parts_.public_reason(reason);
+  detailed_reason_ = std::move(reason);
 }
 
 void ReadinessCheck::report(const Readiness& readiness) {

@@ -36,6 +36,8 @@ class ReadinessCheck {
     Metrics& metrics;
     Duration patience;  ///< grace period after startup, during which a node that has never been ready logs no warning
     OnReady on_ready = nullptr;
+    /// Removes from a reason what anonymous clients of /readyz must not see.
+    std::function<std::string(const std::string&)> public_reason = [](const std::string& reason) { return reason; };
   };
 
   explicit ReadinessCheck(Parts parts)
@@ -47,6 +49,8 @@ class ReadinessCheck {
   void run();
   /// Returns why the node was not ready at the last check, or an empty string if it was ready. [any]
   [[nodiscard]] std::string reason() const;
+  /// If `text` ends with `reason()`, restores what Parts::public_reason has removed from it. For /status. [any]
+  [[nodiscard]] std::string withDetails(const std::string& text) const;
   /// Sets the reason during shutdown, for example to name the peers that the node is waiting for. [control]
   void setReason(std::string reason);
 
@@ -59,7 +63,8 @@ class ReadinessCheck {
   std::optional<std::string> reported_;  ///< the last reported reason (empty if ready); nullopt before any report
   bool manager_knows_ = false;           ///< the service manager was notified that the node has started
   mutable std::mutex mutex_;
-  std::string reason_;  ///< guarded by `mutex_`
+  std::string reason_;           ///< guarded by `mutex_`
+  std::string detailed_reason_;  ///< guarded by `mutex_`
 };
 
 }  // namespace sse::kernel

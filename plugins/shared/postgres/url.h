@@ -15,7 +15,8 @@ namespace sse::postgres {
 /// schema "sales".
 class Url {
  public:
-  /// Accepts libpq connection strings and the URLs of Prisma and SQLAlchemy. Errors contain no part of the password.
+  /// Accepts libpq connection strings and the URLs of Prisma and SQLAlchemy, also with the text that
+  /// credentials::unwrapUrl removes. Errors contain no part of the password.
   static Result<Url> parse(std::string_view written);
 
   /// Returns the connection string for libpq.
@@ -33,7 +34,7 @@ class Url {
 
   std::string text_;
   std::string schema_;
-  std::vector<std::string> suspects_;  ///< possible password fragments, if the URL has an "@" in an unexpected place
+  std::vector<std::string> suspects_;  ///< possible password fragments that libpq reads as something else
 };
 
 /// Returns a parameter of the connection string `text`: empty if it is not set, nothing if libpq cannot parse the text.

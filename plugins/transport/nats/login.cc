@@ -27,6 +27,8 @@ Result<std::string> serverUrlOf(const std::string& text) {
   return std::string(kPlainScheme) + host + ":" + std::to_string(url.port);
 }
 
+bool mayHaveCredentials(const std::string& server) { return server.find_first_of("@=") != std::string::npos; }
+
 bool hasTlsServer(const Settings& settings) {
   return std::ranges::any_of(settings.list("nats.servers"),
                              [](const std::string& server) { return server.starts_with(kTlsScheme); });
@@ -56,6 +58,12 @@ std::string identityOf(const Access& access) {
 }  // namespace
 
 Result<std::unique_ptr<Login>> Login::create(Host& host, const Settings& settings) {
+  // Check the whole list before quoting any item, because a password with a comma is split into several items.
+  if (std::ranges::any_of(settings.list("nats.servers"), mayHaveCredentials)) {
+    return invalid(
+        "nats.servers: expected host:port, got credentials or parameters; use nats.user and nats.password, or "
+        "nats.token");
+  }
   Access access;
   for (const auto& text : settings.list("nats.servers")) {
     const auto server = serverUrlOf(text);

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "shared/credentials/copied_url.h"
 #include "sse/form.h"
 #include "sse/header.h"
 #include "sse/url.h"
@@ -37,7 +38,8 @@ Error describeOtherFormat(std::string_view text) {
     return invalid(expected + ", got a Sentinel URL; use redis.sentinels and redis.master instead");
   }
   if (text.find("redis://") != std::string_view::npos || text.find("rediss://") != std::string_view::npos) {
-    return invalid(expected + "; remove the quotes, variable name or command around the URL");
+    const bool has_tls_flag = text.find(" --tls") != std::string_view::npos;
+    return invalid(expected + credentials::kRemoveWrapper + (has_tls_flag ? ", and use rediss:// for --tls" : ""));
   }
   return invalid(expected);
 }
@@ -90,9 +92,7 @@ Result<void> parseUrlLocation(std::string_view text, ServerUrl& url) {
 }  // namespace
 
 Result<ServerUrl> ServerUrl::parse(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kSpace), text.size()));
-  text = text.substr(0, text.find_last_not_of(kSpace) + 1);
+  text = credentials::unwrapUrl(text, {"redis-cli -u", "valkey-cli -u"});
   const auto lower_case = lowered(text);
   ServerUrl url;
   url.tls = lower_case.starts_with("rediss://") || lower_case.starts_with("valkeys://");

@@ -34,6 +34,8 @@ TEST_CASE("a URL gives the server, user and password, whether or not they are es
            {"redis://:a/B+c=@h:6380", "h:6380  a/B+c="},
            {"redis://a%40b:a%2FB%2Bc%3D@h", "h:6379 a@b a/B+c="},
            {"redis://u:!@#$%^&*?,:[]%41@h", "h:6379 u !@#$%^&*?,:[]%41"},
+           {"REDIS_URL=\"redis://u:p@h\"\n", "h:6379 u p"},
+           {"redis-cli -u redis://u:p@h", "h:6379 u p"},
            {" VALKEY://u:p@[::1]:7000?family=0&db=0&socket_timeout=5\r\n", "[::1]:7000 u p"},
        }) {
     CHECK(loginFor({{"redis.url", row.first}}) == row.second);
