@@ -10,6 +10,8 @@ import { until } from './wait.mjs';
 /** @typedef {import('./postgres_server.mjs').Host} Host */
 /** @typedef {{ port: number, on?: Host }} Target */
 
+const program = process.env.SSE_PGBOUNCER_BIN || '/usr/sbin/pgbouncer';
+
 export class PgBouncer {
   /**
    * Every client is logged in as `user`.
@@ -21,7 +23,7 @@ export class PgBouncer {
     const file = join(serverFolder(stage), 'pgbouncer.ini');
     const pooler = Object.assign(new PgBouncer(), { user, database, mode, on, file, port: await freePort() });
     pooler.#configure(server);
-    pooler.program = new Program([file], { program: '/usr/sbin/pgbouncer', prefix: [...on.prefix, ...asServerUser] });
+    pooler.program = new Program([file], { program, prefix: [...on.prefix, ...asServerUser] });
     stage.defer(() => {
       pooler.program.signal('SIGKILL');
       return pooler.program.exited;

@@ -20,7 +20,7 @@ Database::Database(Host& host, std::function<Url()> read_url)
       connected_(host.metrics().gauge("sse_postgres_connected", "1 while the node is connected to the database")),
       connection_(host, {[this](const std::string& why) { failed(url_.mask(why)); },
                          [this] { probe_.active() ? probe_.notified() : reader_.wake(); }}),
-      probe_(host, [this](bool arrived) { arrived ? begin(true) : poll(ListenProbe::kNotArriving); }),
+      probe_(host, [this](bool arrived) { arrived ? listen() : poll(ListenProbe::kNotArriving); }),
       reader_(host, connection_, statements_),
       state_(host.bus().subscribe<NodeStateChanged>([this](const NodeStateChanged& message) {
         if (message.state == NodeStateChanged::State::Ready) connect();
@@ -58,7 +58,13 @@ void Database::connect() {
 
 void Database::greeted(const Rows& rows) {
   if (rows.isTrue(0, "prepares")) return poll("prepared transactions are enabled, and they cannot use NOTIFY");
-  rows.text(0, "process") == connection_.process() ? begin(true) : probe_.start(url_.text(), "sse_events");
+  rows.text(0, "process") == connection_.process() ? listen() : probe_.start(connection_.server(), "sse_events");
+}
+
+void Database::listen() {
+  connection_.run(
+      kSetListenerTimeout, [this](const Rows&) { begin(true); },
+      [this](const SqlError& error) { poll("tcp_user_timeout cannot be set: " + error.message); });
 }
 
 void Database::poll(const std::string& why) {

@@ -29,6 +29,7 @@ class Database {
   void connect();
   void disconnect();
   void greeted(const Rows& rows);
+  void listen();
   void poll(const std::string& why);
   void begin(bool notified);
   void recovered();

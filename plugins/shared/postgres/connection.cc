@@ -1,17 +1,25 @@
 #include "shared/postgres/connection.h"
 
+#include <chrono>
 #include <poll.h>
 #include <sstream>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "shared/postgres/connection_settings.h"
+#include "shared/postgres/hosts.h"
 #include "shared/postgres/trust_store.h"
+#include "sse/units.h"
 
 namespace sse::postgres {
 namespace {
 
 constexpr Duration kRepollDelay{20};
+constexpr const char* kNoWorker = "too many calls are waiting for a worker thread";
+/// Makes Pgpool-II send a statement to the primary. BEGIN READ WRITE would do that too, but would override
+/// `default_transaction_read_only`, with which operators and hosting providers stop all writes.
+constexpr const char* kPrimaryOnly = "/*NO LOAD BALANCE*/ ";
 
 /// Joins the lines of a libpq error, which has one for each host tried. Drops the indented lines, which are hints.
 std::string asOneLine(const std::string& message) {
@@ -35,9 +43,9 @@ std::shared_ptr<PGconn> connectTo(const std::string& url) {
   const std::pair<const char*, const char*> parameters[] = {{"connect_timeout", "5"},
                                                             {"tcp_user_timeout", "10000"},
                                                             {"keepalives_idle", "5"},
-                                                            {"target_session_attrs", "read-write"},
                                                             {"fallback_application_name", "sse-cluster"},
                                                             {"dbname", url.c_str()},
+                                                            {"target_session_attrs", "any"},  // see checkWritable
                                                             {"client_encoding", "UTF8"},
                                                             {"sslmode", trust.sslmode.c_str()},
                                                             {"sslrootcert", trust.sslrootcert.c_str()},
@@ -48,11 +56,11 @@ std::shared_ptr<PGconn> connectTo(const std::string& url) {
     names.push_back(name);
     values.push_back(value);
   }
-  std::shared_ptr<PGconn> connection(PQconnectdbParams(names.data(), values.data(), 1), PQfinish);
-  // A SQL_ASCII database may contain any bytes. Turn off the server's encoding check, because one row with invalid
-  // UTF-8 would otherwise fail the whole query.
-  if (encodingOf(connection.get()) == "SQL_ASCII") PQsetClientEncoding(connection.get(), "SQL_ASCII");
-  return connection;
+  return {PQconnectdbParams(names.data(), values.data(), 1), PQfinish};
+}
+
+std::string describeServer(const PGconn* connection) {
+  return std::string("server at \"") + PQhost(connection) + "\", port " + PQport(connection);
 }
 
 std::string errorField(const PGresult* result, int field) {
@@ -71,8 +79,9 @@ bool sendStatement(PGconn* connection, const Statement& statement) {
     lengths.push_back(parameter.value ? static_cast<int>(parameter.value->size()) : 0);
   }
   const std::vector<int> formats(types.size(), kBinary);
-  return PQsendQueryParams(connection, statement.sql.c_str(), static_cast<int>(types.size()), types.data(),
-                           values.data(), lengths.data(), formats.data(), kBinary) == 1;
+  const auto sql = kPrimaryOnly + statement.sql;
+  return PQsendQueryParams(connection, sql.c_str(), static_cast<int>(types.size()), types.data(), values.data(),
+                           lengths.data(), formats.data(), kBinary) == 1;
 }
 
 bool sendTransaction(PGconn* connection, const std::vector<Statement>& statements) {
@@ -93,19 +102,56 @@ std::string timeoutMessage(Duration timeout) {
 
 void Connection::open(const std::string& url, std::function<void()> opened) {
   close();
-  opening_.emplace();
-  const auto made = std::make_shared<std::shared_ptr<PGconn>>();
-  host_.offload([made, url] { *made = connectTo(url); },
-                [this, made, opened = std::move(opened), opening = watchOf(opening_)] {
+  opening_ = std::make_unique<Opening>();
+  opening_->opened = std::move(opened);
+  const auto hosts = std::make_shared<std::vector<std::string>>();
+  host_.offload([hosts, url] { *hosts = splitByHost(url); },
+                [this, hosts, opening = opening_->lifetime.watch()] {
                   if (opening.expired()) return;
+                  opening_->hosts = std::move(*hosts);
+                  opening_->hosts.empty() ? fail(kNoWorker) : tryHost();
+                });
+}
+
+void Connection::tryHost() {
+  const auto made = std::make_shared<std::shared_ptr<PGconn>>();
+  host_.offload([made, url = opening_->hosts[opening_->current]] { *made = connectTo(url); },
+                [this, made, opening = opening_->lifetime.watch()] {
+                  if (opening.expired()) return;
+                  if (!*made) return fail(kNoWorker);
+                  if (PQstatus(made->get()) != CONNECTION_OK) return fail(PQerrorMessage(made->get()));
                   connection_ = std::move(*made);
-                  if (!connection_) return fail("too many calls are waiting for a worker thread");
-                  if (PQstatus(connection_.get()) != CONNECTION_OK) return fail(PQerrorMessage(connection_.get()));
                   PQsetnonblocking(connection_.get(), 1);
                   PQsetNoticeProcessor(connection_.get(), [](void*, const char*) {}, nullptr);
-                  watch();
-                  opened();
+                  checkWritable();
                 });
+}
+
+/// libpq's `target_session_attrs` relies on the parameters that it receives at login. PgBouncer repeats those of a
+/// pool's first connection even after a promotion, and accepts logins while its server is down, so a query must decide.
+void Connection::checkWritable() {
+  const Statement check{"SELECT current_setting('transaction_read_only') = 'off' AS writable, current_user AS role"};
+  transact({check}, [this](const Rows& rows) {
+    if (!rows.isTrue(0, "writable")) return fail(std::string("the database is read-only") + kUsePrimary);
+    role_ = rows.text(0, "role");
+    if (encodingOf(connection_.get()) != "SQL_ASCII") return finishOpening();
+    // A SQL_ASCII database may contain any bytes. Turn off the server's encoding check, because one row with invalid
+    // UTF-8 would otherwise fail the whole query.
+    run("SET client_encoding = 'SQL_ASCII'", [this](const Rows&) { finishOpening(); });
+  });
+}
+
+void Connection::finishOpening() {
+  const auto opening = std::exchange(opening_, nullptr);
+  server_ = withAddressOf(connection_.get(), opening->hosts[opening->current]);
+  opening->opened();
+}
+
+/// While there are other hosts to try, a pooler without a server gets no more time than an unreachable host.
+Duration Connection::responseTimeout() const {
+  if (!opening_ || opening_->hosts.size() == 1) return query_timeout_;
+  const auto seconds = parseNumber<int>(settingsInUse(connection_.get())["connect_timeout"]).value_or(0);
+  return seconds > 0 ? Duration(std::chrono::seconds(seconds)) : query_timeout_;
 }
 
 void Connection::run(const std::string& statements, Done done, Rejected rejected) {
@@ -122,8 +168,9 @@ void Connection::await(bool sent, Done done, Rejected rejected) {
   done_ = std::move(done);
   rejected_ = std::move(rejected);
   const bool pending = sent && watch();
-  const std::string why = pending ? timeoutMessage(query_timeout_) : PQerrorMessage(connection_.get());
-  timeout_ = host_.loop().after(pending ? query_timeout_ : Duration(0), [this, why] { fail(why); });
+  const auto timeout = responseTimeout();
+  const std::string why = pending ? timeoutMessage(timeout) : PQerrorMessage(connection_.get());
+  timeout_ = host_.loop().after(pending ? timeout : Duration(0), [this, why] { fail(why); });
 }
 
 /// Flushes the output and watches the socket. Returns false if the connection is broken. libpq closes the socket of a
@@ -206,6 +253,7 @@ void Connection::complete() {
 }
 
 void Connection::finish(Duration limit) {
+  if (opening_) return close();
   for (const auto end = Clock::now() + limit; done_ && watch_.active() && Clock::now() < end;) {
     pollfd socket{PQsocket(connection_.get()), POLLIN, 0};
     ::poll(&socket, 1, 10);
@@ -214,10 +262,14 @@ void Connection::finish(Duration limit) {
 }
 
 void Connection::close() {
+  opening_.reset();
+  disconnect();
+}
+
+void Connection::disconnect() {
   watch_.cancel();
   timeout_.cancel();
   repoll_.cancel();
-  opening_.reset();
   connection_.reset();
   done_ = nullptr;
   rejected_ = nullptr;
@@ -226,8 +278,16 @@ void Connection::close() {
 }
 
 void Connection::fail(const std::string& why) {
+  if (opening_) {
+    // libpq names the host only in the errors of a login.
+    if (connection_) opening_->errors += describeServer(connection_.get()) + ": ";
+    opening_->errors += why + "\n";
+    disconnect();
+    if (++opening_->current < opening_->hosts.size()) return tryHost();
+  }
+  const auto message = asOneLine(opening_ ? opening_->errors : why);
   close();
-  callbacks_.failed(asOneLine(why));
+  callbacks_.failed(message);
 }
 
 bool Connection::converts() const {

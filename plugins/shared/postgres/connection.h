@@ -34,6 +34,9 @@ struct SqlError {
 class Connection {
  public:
   static constexpr Duration kTimeout{30'000};  ///< the default query timeout
+  /// Ends the errors that suggest that a query has run on a replica.
+  static constexpr const char* kUsePrimary =
+      "; postgres.url must lead to a writable primary, and a pooler must not send this role's reads to a replica";
 
   using Done = std::function<void(const Rows& rows)>;
   using Rejected = std::function<void(const SqlError& error)>;
@@ -48,6 +51,8 @@ class Connection {
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
+  /// Tries the hosts of `url` in order, and keeps the first that accepts writes. If none does, the connection fails
+  /// with the error of each host.
   void open(const std::string& url, std::function<void()> opened);
   /// Runs the statements as one transaction and passes the rows of the last one to `done`, in text format.
   ///
@@ -60,17 +65,35 @@ class Connection {
   /// Blocks until no query is in progress, but no longer than `limit`.
   void finish(Duration limit);
   void close();
-  /// Closes the connection and calls Callbacks::failed.
+  /// Closes the connection and calls Callbacks::failed. During `open`, it first tries the remaining hosts.
   void fail(const std::string& why);
 
   /// Returns true if the connection is open and no query is in progress.
   [[nodiscard]] bool idle() const { return connection_ && !done_; }
+  /// Returns a connection string for just this server, so that further connections skip the other hosts. [open]
+  [[nodiscard]] const std::string& server() const { return server_; }
+  /// Returns the database role, which behind a pooler can differ from the user in the URL. [open]
+  [[nodiscard]] const std::string& role() const { return role_; }
   /// Returns the backend's process ID as reported at login. A connection pooler reports a fake one. [open]
   [[nodiscard]] std::string process() const { return std::to_string(PQbackendPID(connection_.get())); }
   /// Returns true if the server converts text to UTF-8, which fails for characters that have no equivalent. [open]
   [[nodiscard]] bool converts() const;
 
  private:
+  /// The state of an `open` that is in progress.
+  struct Opening {
+    std::function<void()> opened;
+    std::vector<std::string> hosts;  ///< a connection string for each
+    std::size_t current = 0;
+    std::string errors;  ///< one line for each host that has failed
+    Lifetime lifetime;
+  };
+
+  void tryHost();
+  void checkWritable();
+  void finishOpening();
+  void disconnect();
+  [[nodiscard]] Duration responseTimeout() const;
   void await(bool sent, Done done, Rejected rejected);
   bool watch();
   void exchange();
@@ -82,7 +105,9 @@ class Connection {
   const Callbacks callbacks_;
   const Duration query_timeout_;
   std::shared_ptr<PGconn> connection_;
-  std::optional<Lifetime> opening_;  ///< exists while a worker connects
+  std::unique_ptr<Opening> opening_;
+  std::string server_;
+  std::string role_;
   Done done_;
   Rejected rejected_;
   Rows rows_;

@@ -7,6 +7,10 @@
 
 namespace sse::postgres {
 
+/// A backend that cannot send notifications to a suspended node blocks vacuum, so the server must disconnect it. Run
+/// this only where notifications arrive, because a pooler in transaction mode would leave it set for other clients.
+inline constexpr const char* kSetListenerTimeout = "SET tcp_user_timeout = '30s'";
+
 /// Tests whether notifications reach a connection that has run LISTEN, by sending one from a temporary connection. In
 /// transaction mode, a connection pooler accepts LISTEN but forwards no notifications. The test is needed only if
 /// `pg_backend_pid()` differs from Connection::process. Owned by the owner of the listening connection. [control]

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "transport/postgres/advice.h"
+
 namespace sse::postgres::transport {
 namespace {
 
@@ -12,19 +14,6 @@ constexpr std::size_t kLargeCallBytes = 32 << 10;
 bool affectsAllCalls(const SqlError& error) {
   constexpr std::string_view kStates[] = {"SSE01", "SSE02", "42", "3F000", "25006", "0A000"};
   return std::ranges::any_of(kStates, [&](std::string_view prefix) { return error.state.starts_with(prefix); });
-}
-
-SqlError withAdvice(SqlError error) {
-  if (error.state == "42883" || error.state == "42P01" || error.state == "3F000") {
-    error.message += "; run the output of `sse-cluster sql --log` in this database and schema";
-  } else if (error.state == "42501") {
-    error.message += "; as the owner of the tables, run SELECT sse_log_grant('ROLE') for the node's role";
-  } else if (error.state == "55P03") {
-    error.message += "; look for a blocking session in pg_locks, or for a missing synchronous replica";
-  } else if (error.state == "53100") {
-    error.message += "; free disk space on the database server, or lower postgres.max_bytes";
-  }
-  return error;
 }
 
 }  // namespace
@@ -37,8 +26,18 @@ Link::Link(Host& host, Duration timeout, Callbacks callbacks)
                   {[this](const std::string& why) { callbacks_.broken({"", url_.mask(why)}); }, callbacks_.notified},
                   timeout) {}
 
-void Link::open(const Url& url) {
+void Link::open(const Url& url, std::function<void()> opened) {
   url_ = url;
+  state_ = State::Open;
+  connection_.open(url_.text(), [this, opened = std::move(opened)] {
+    server_ = connection_.server();
+    opened();
+  });
+}
+
+void Link::follow(const Link& other) {
+  url_ = other.url_;
+  server_ = other.server_;
   state_ = State::Outdated;
   advance();
 }
@@ -85,7 +84,7 @@ void Link::advance() {
   if (in_flight_) return;
   if (state_ == State::Outdated) {
     state_ = State::Open;
-    return connection_.open(url_.text(), [this] { advance(); });
+    return connection_.open(server_, [this] { advance(); });
   }
   if (queue_.empty() || !connection_.idle()) return;
   in_flight_ = true;
@@ -93,8 +92,9 @@ void Link::advance() {
     takeFirst().done(rows);
     advance();
   };
-  connection_.transact(std::exchange(queue_.front().request.statements, {}), on_rows,
-                       [this](const SqlError& error) { onRejected(withAdvice(error)); });
+  connection_.transact(std::exchange(queue_.front().request.statements, {}), on_rows, [this](const SqlError& error) {
+    onRejected(withAdvice(error, connection_.role(), url_.schema()));
+  });
 }
 
 Link::Request Link::takeFirst() {

@@ -30,15 +30,21 @@ class Link {
 
   Link(Host& host, Duration timeout, Callbacks callbacks);
 
-  /// Connects, or replaces the connection after the transaction in progress. Requests wait in the meantime.
-  void open(const Url& url);
-  /// Fails all requests, including later ones, until the next `open`.
+  /// Connects a closed link to the host of `url` that accepts writes. Finding it can take longer than a request may
+  /// wait, so send the first request from `opened`.
+  void open(const Url& url, std::function<void()> opened);
+  /// Connects to the server that `other` has found, or moves there after the transaction in progress. Requests wait in
+  /// the meantime.
+  void follow(const Link& other);
+  /// Fails all requests, including later ones, until the next `open` or `follow`.
   void close();
   void send(Request request);
 
   /// Returns the statements that call `sse_log_<function>` from postgres-log.sql. Its result has the alias `result`.
   [[nodiscard]] std::vector<Statement> call(std::string_view function, std::vector<Parameter> arguments) const;
   [[nodiscard]] const Url& url() const { return url_; }
+  /// See Connection::server. It stays valid after `close`.
+  [[nodiscard]] const std::string& server() const { return server_; }
   /// See Connection::process. Call it only from Request::done.
   [[nodiscard]] std::string process() const { return connection_.process(); }
 
@@ -58,6 +64,7 @@ class Link {
   const Callbacks callbacks_;
   Connection connection_;
   Url url_;
+  std::string server_;
   State state_ = State::Closed;
   std::deque<Queued> queue_;
   bool in_flight_ = false;  ///< the first request of the queue has been sent

@@ -31,7 +31,10 @@ Connection::Rejected Session::failure() {
 
 void Session::connect() {
   reconnect_.cancel();
-  appends_.open(url_.read());
+  appends_.open(url_.read(), [this] { enter(); });
+}
+
+void Session::enter() {
   const auto known_epoch = Parameter::text(epoch_ == Tag{} ? "" : text(epoch_));
   auto call = appends_.call(
       "enter", {Parameter::bigint(kFormat), known_epoch, numberParameter(reached_), Parameter::text(former_epochs_)});
@@ -46,8 +49,8 @@ void Session::advanceTo(std::uint64_t number) {
 }
 
 void Session::openOtherLinks(const Rows& entry) {
-  feed_.open(appends_.url());
-  requests_.open(appends_.url());
+  feed_.follow(appends_);
+  requests_.follow(appends_);
   const auto token = entry.text(0, "token");
   const bool is_new_epoch = entry.bytes(0, "log_epoch") != text(epoch_);
   const auto finish = [this, entry, token, is_new_epoch](const Rows& start) {
@@ -82,8 +85,8 @@ void Session::keepAlive() {
   });
 }
 
-void Session::moveTo(const Url& url) {
-  for (auto* link : {&appends_, &feed_, &requests_}) link->open(url);
+void Session::moveTo(const Link& other) {
+  for (auto* link : {&appends_, &feed_, &requests_}) link->follow(other);
 }
 
 void Session::fail(const SqlError& error) {

@@ -28,8 +28,8 @@ class Session {
   Session(Host& host, UrlOption& url, Duration timeout, Callbacks callbacks);
 
   void connect();
-  /// Replaces the connections without failing any request. Requires `isOpen`.
-  void moveTo(const Url& url);
+  /// Reconnects with the URL and server of `other`, without failing any request. Requires `isOpen`.
+  void moveTo(const Link& other);
   /// Ends the session and schedules a reconnect. Does nothing if one is already scheduled.
   void fail(const SqlError& error);
 
@@ -49,6 +49,7 @@ class Session {
 
  private:
   Connection::Rejected failure();
+  void enter();
   void openOtherLinks(const Rows& entry);
   void enterEpoch(const std::string& epoch, std::uint64_t after);
   void keepAlive();

@@ -27,9 +27,10 @@ void UrlChange::check() {
   if (is_trying_) cancel();
   is_trying_ = true;
   retry_.cancel();
-  trial_.open(url);
-  trial_.send({trial_.call("require_usable", {Parameter::bigint(kFormat)}), [this](const Rows&) { onAccepted(); },
-               [this](const SqlError& error) { onRejected(error); }});
+  trial_.open(url, [this] {
+    trial_.send({trial_.call("require_usable", {Parameter::bigint(kFormat)}), [this](const Rows&) { onAccepted(); },
+                 [this](const SqlError& error) { onRejected(error); }});
+  });
 }
 
 void UrlChange::cancel() {
@@ -43,7 +44,7 @@ void UrlChange::cancel() {
 void UrlChange::onAccepted() {
   cancel();
   host_.log().write(Level::Info, "credential-accepted", "PostgreSQL has accepted the reloaded postgres.url");
-  session_.moveTo(trial_.url());
+  session_.moveTo(trial_);
   moved_();
 }
 

@@ -47,9 +47,9 @@ void Wakeups::schedule() {
 /// so the application's queries would otherwise receive a notification for every append.
 void Wakeups::probe() {
   const auto channel = "sse-log-probe-" + std::string(text(host_.node().tag));
-  probe_listener_.open(link_.url().text(), [this, channel] {
+  probe_listener_.open(link_.server(), [this, channel] {
     probe_listener_.run("LISTEN " + quoteIdentifier(channel),
-                        [this, channel](const Rows&) { probe_.start(link_.url().text(), channel); });
+                        [this, channel](const Rows&) { probe_.start(link_.server(), channel); });
   });
 }
 
@@ -64,8 +64,7 @@ void Wakeups::decide(bool can_listen) {
   const auto on_failure = [this](const SqlError& error) {
     if (!error.state.empty()) reportPolling("LISTEN has failed: " + error.message);
   };
-  // A backend that cannot send notifications to a suspended node blocks vacuum, so the server must disconnect it.
-  link_.send({{Statement{"SET tcp_user_timeout = '30s'"}, Statement{"LISTEN sse_log"}}, on_listening, on_failure});
+  link_.send({{Statement{kSetListenerTimeout}, Statement{"LISTEN sse_log"}}, on_listening, on_failure});
 }
 
 void Wakeups::reportPolling(const std::string& why) {

@@ -39,12 +39,12 @@ before(async () => {
 });
 after(() => shared.close());
 
-/** A database that is prepared as the guide says, in which the role `nodes` has the password `first`. */
+/** A database with an outbox, in which the role `nodes` has the password `first`. */
 async function newDatabase() {
   const { code, stdout } = await run(['sql']);
   assert.equal(code, 0);
   const database = await server.database(stdout);
-  await database.query(guide.match(/GRANT .* TO nodes;/)[0]);
+  await database.query('GRANT SELECT, INSERT, UPDATE, DELETE ON sse_events, sse_offset, sse_refused TO nodes');
   await database.query("ALTER ROLE nodes PASSWORD 'first'");
   return database;
 }

@@ -1,0 +1,130 @@
+// The transport and the input find the primary behind poolers, and among hosts that do not respond.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe } from 'node:test';
+import { PgBouncer } from '../../harness/pgbouncer.mjs';
+import { startPgpool } from '../../harness/pgpool.mjs';
+import { Database, readerOf, schema } from '../../harness/postgres.mjs';
+import { assertHistory, isAvailable, logConfig, logTest, send } from '../../harness/postgres_log.mjs';
+import { serverFolder } from '../../harness/postgres_server.mjs';
+import { logUrl, startLogServer, user } from '../../harness/postgres_storage.mjs';
+import { Proxy } from '../../harness/proxy.mjs';
+import { warns } from '../../harness/told.mjs';
+import { until } from '../../harness/wait.mjs';
+
+const withInput = (url, options) => ({ ...logConfig(url, options), input: ['postgres'] });
+const queryVia = async ({ port }, text) => (await new Database(port, 'postgres').query(text))[0];
+
+/** Starts a server with an event log and an outbox. */
+async function startPrimary(stage, settings) {
+  const server = await startLogServer(stage, settings);
+  await server.sql(`SET ROLE ${user};\n${schema}`);
+  return server;
+}
+
+async function startProxy(stage, target) {
+  const proxy = await Proxy.to(target);
+  stage.defer(() => proxy.close());
+  return proxy;
+}
+
+/** Delivering a row of the outbox needs both the input and the transport. */
+async function assertDelivers(stage, node, server, data) {
+  await until('the transport is connected', () => node.metric('sse_log_up'), 60_000);
+  await isAvailable(node);
+  const reader = await stage.subscribe(node, '/subscribe/c');
+  await server.sql(`SELECT sse_publish('c', '${data}')`);
+  await until(`"${data}" arrives`, () => reader.datas.includes(data), 60_000);
+  reader.close();
+}
+
+describe('primary', { concurrency: 3 }, () => {
+  logTest('a node skips frozen hosts, even if that takes longer than a request may wait', async (stage) => {
+    const server = await startPrimary(stage);
+    const frozen = [await startProxy(stage, server), await startProxy(stage, server)];
+    for (const host of frozen) host.choke();
+    const node = stage.prepare(logConfig(`${logUrl(...frozen, server)}&connect_timeout=12`, { timeout: '10s' }));
+    node.spawn();
+    await until('the node listens', () => node.findPort() || node.failIfEnded());
+    await until('the node is ready', async () => (await node.probe('/readyz')) === 200, 60_000);
+    await send(node, 1);
+    for (const host of frozen) assert.equal(host.accepted, 1, 'only the first connection searches');
+  });
+
+  logTest('a node follows a switchover between two PgBouncers that report the former roles', async (stage) => {
+    const first = await startPrimary(stage);
+    const second = await first.replica(stage);
+    const poolers = await Promise.all([first, second].map((server) => PgBouncer.start(stage, server, { user })));
+    await queryVia(poolers[1], 'SELECT 1');
+    const node = await stage.node(withInput(logUrl(...poolers)));
+    await assertDelivers(stage, node, first, 'before');
+
+    await first.stop();
+    await second.promote();
+    await first.follow(second);
+    await until('the node has moved', () => node.metric('sse_postgres_recoveries_total'), 60_000);
+    await assertDelivers(stage, node, second, 'after');
+  });
+
+  logTest('a node follows an address that moves to the PgBouncer of a promoted replica', async (stage) => {
+    const first = await startPrimary(stage);
+    const second = await first.replica(stage);
+    const pooler = await PgBouncer.start(stage, second, { user });
+    const target = { port: first.port };
+    const node = await stage.node(withInput(logUrl(await startProxy(stage, target))));
+    await assertDelivers(stage, node, first, 'before');
+
+    target.port = pooler.port;
+    await first.stop();
+    for (const id of [/^postgres-log-away$/, /^postgres-away$/]) await warns(node, id, /read-only/);
+    await second.promote();
+    await assertDelivers(stage, node, second, 'after');
+  });
+
+  logTest('a PgBouncer that accepts logins but runs no query is skipped, also in a service file', async (stage) => {
+    const server = await startPrimary(stage);
+    const pooler = await PgBouncer.start(stage, server, { user });
+    await queryVia(pooler, 'SELECT 1');
+    await pooler.pause();
+    const file = join(serverFolder(stage), 'services');
+    writeFileSync(file, `[events]\nhost=127.0.0.1,127.0.0.1\nport=${pooler.port},${server.port}\ndbname=postgres\n`);
+    const config = withInput(`service=events user=${user} connect_timeout=2`);
+    await assertDelivers(stage, await stage.node(config, { env: { PGSERVICEFILE: file } }), server, 'hello');
+  });
+
+  logTest('Pgpool-II sends none of the reads of a node to its replica', async (stage) => {
+    const server = await startPrimary(stage, ['log_statement=all']);
+    const replica = await server.replica(stage);
+    const pooler = await startPgpool(stage, server, replica);
+    const { port } = await queryVia(pooler, 'SELECT inet_server_port() AS port');
+    assert.equal(port, replica.port, 'other reads go to the replica');
+    const node = await stage.node(withInput(logUrl(pooler)));
+    const large = 'x'.repeat(100_000);
+    await send(node, large);
+    await assertDelivers(stage, node, server, 'hello');
+    await assertHistory(stage, node, [JSON.stringify(large), 'hello']);
+    assert.doesNotMatch(replica.program.output, /FROM sse_/);
+    assert.doesNotMatch(node.log, /postgres-log-away|postgres-away/);
+  });
+
+  logTest('reads that a pooler sends to a replica are reported with the remedy', async (stage) => {
+    const server = await startPrimary(stage);
+    const replica = await server.replica(stage);
+    const pooler = await PgBouncer.start(stage, server, { user });
+    const node = await stage.node(logConfig(logUrl(pooler)));
+    await pooler.pause();
+    await pooler.moveTo(replica);
+    await node.logged(/postgres-log-away.*\n/);
+    assert.match(node.log.match(/postgres-log-away.*/)[0], /a pooler must not send this role's reads to a replica/);
+  });
+
+  logTest('the input lets the server disconnect it when suspended, but changes no pooled session', async (stage) => {
+    const server = await startPrimary(stage, ['log_statement=all']);
+    const startInput = (host) => stage.node({ input: ['postgres'], postgres: { url: logUrl(host) } });
+    await readerOf([await startInput(await PgBouncer.start(stage, server, { user }))]);
+    assert.doesNotMatch(server.program.output, /tcp_user_timeout/);
+    await startInput(server);
+    await until('the timeout is set', () => server.program.output.includes("SET tcp_user_timeout = '30s'"));
+  });
+});
