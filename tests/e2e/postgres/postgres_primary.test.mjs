@@ -113,7 +113,7 @@ describe('primary', { concurrency: 3 }, () => {
     const replica = await server.replica(stage);
     const pooler = await PgBouncer.start(stage, server, { user });
     const node = await stage.node(logConfig(logUrl(pooler)));
-    await pooler.pause();
+    await until('the node has finished connecting', () => node.metric('sse_postgres_log_polling'));
     await pooler.moveTo(replica);
     await node.logged(/postgres-log-away.*\n/);
     assert.match(node.log.match(/postgres-log-away.*/)[0], /a pooler must not send this role's reads to a replica/);
