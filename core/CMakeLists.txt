@@ -19,13 +19,16 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   # `sse-cluster sql` prints these files, which packages install in places that are hard to find.
   set(sql_file ${PROJECT_SOURCE_DIR}/plugins/input/postgres/postgres.sql)
   set(log_sql_file ${PROJECT_SOURCE_DIR}/plugins/transport/postgres/postgres-log.sql)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sql_file} ${log_sql_file})
+  set(setup_sql_file ${PROJECT_SOURCE_DIR}/core/command/postgres_setup.sql)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sql_file} ${log_sql_file} ${setup_sql_file})
   file(READ ${sql_file} sql)
   file(READ ${log_sql_file} log_sql)
+  file(READ ${setup_sql_file} setup_sql)
   file(CONFIGURE OUTPUT embedded/postgres_sql.h @ONLY CONTENT [[
 #pragma once
 inline constexpr const char* kPostgresSql = R"embedded(@sql@)embedded";
 inline constexpr const char* kPostgresLogSql = R"embedded(@log_sql@)embedded";
+inline constexpr const char* kPostgresSetupSql = R"embedded(@setup_sql@)embedded";
 ]])
   target_include_directories(sse-cluster SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded)
   target_link_options(sse-cluster PRIVATE -rdynamic)

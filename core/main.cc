@@ -16,6 +16,7 @@
 #include "command/import.h"
 #include "command/new_plugin.h"
 #include "command/own_node.h"
+#include "command/postgres_setup.h"
 #include "config/cli.h"
 #include "config/describe.h"
 #include "config/man.h"
@@ -223,7 +224,8 @@ int plugins(const config::CommandLine& line) {
 }
 
 int postgresSql(const config::CommandLine& line) {
-  return printOutput(line.command_flags.contains("log") ? kPostgresLogSql : kPostgresSql);
+  const auto sql = command::postgresSetup({kPostgresSql, kPostgresLogSql, kPostgresSetupSql}, line.command_flags);
+  return sql ? printOutput(*sql) : complain({sql.error().text});
 }
 
 int help(const config::CommandLine& line) {

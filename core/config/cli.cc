@@ -18,7 +18,12 @@ namespace {
 const std::vector<CommandFlag> kNoFlags;
 
 const std::vector<CommandFlag> kOfSql{
-    {"log", nullptr, "print the SQL for the transport's event log instead of the input's outbox"}};
+    {"all", nullptr, "set up both the transport's event log and the input's outbox"},
+    {"log", nullptr, "set up only the event log; the default is only the outbox"},
+    {"schema", "NAME", "use this schema, and create it if necessary"},
+    {"node-role", "ROLE", "grant this role everything that the nodes need"},
+    {"app-role", "ROLE", "let this role call sse_publish and sse_remove"},
+    {"allow-publication", nullptr, "create the tables even if a logical replication publication covers them"}};
 
 /// How the clients among the commands reach a server.
 const std::vector<CommandFlag> kAccess{
@@ -154,7 +159,7 @@ const std::vector<Command>& commands() {
       {"import", "EXPORT|- [-c FILE] [--keep-ids] [--allow-eviction] [--OPTION VALUE ...]",
        "write a file from export into the unused storage that the configuration names, before its nodes start", 1, 1,
        Takes::Options, kOfImport},
-      {"sql", "[--log]",
+      {"sql", "[--all | --log]",
        "print the SQL that creates or upgrades the tables and functions of the postgres input or transport", 0, 0,
        Takes::Nothing, kOfSql},
       {"help", "[COMMAND]", "list the commands, or show the flags of one command (also -h and --help)", 0, 1,

@@ -26,9 +26,14 @@ void Inspector::report(const Rows& found) {
        "the tables were created by an earlier release; run the new postgres.sql in this database (nodes can keep "
        "running), so that sse_publish stays fast under an old snapshot, and works in prepared transactions and from "
        "its owner's schema");
-  warn(found.isTrue(0, "hides"), "postgres-row-security",
-       "row-level security may hide rows of sse_events from this node, and hidden rows are not published; give the "
-       "node's role access to all rows: CREATE POLICY nodes ON sse_events TO its_role USING (true)");
+  warn(found.has(0, "policies"), "postgres-row-security",
+       "row-level security may hide rows of the outbox from this node, and hidden rows are not published; exempt the "
+       "node's role from any restrictive policy, and give it access to all rows: " +
+           found.text(0, "policies"));
+  warn(found.has(0, "setup_flags"), "postgres-outbox-fallback",
+       "the schema in postgres.url has no outbox that this role may use, so the node reads the one in public; if that "
+       "is not intended, run the output of `sse-cluster sql " +
+           found.text(0, "setup_flags") + "`");
   warn(found.has(0, "roles"), "postgres-open",
        "these roles can publish on every channel, or read or change events: " + found.text(0, "roles") +
            "; unless they need that, run: " + found.text(0, "revoke"));

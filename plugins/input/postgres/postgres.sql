@@ -7,8 +7,9 @@ DO $install$
 DECLARE
   callers_path text = current_setting('search_path');
   home oid = (SELECT oid FROM pg_namespace WHERE nspname = current_schema());
-  tables_before oid[] = ARRAY(SELECT oid FROM pg_class WHERE relnamespace = home);
+  relations_before oid[] = ARRAY(SELECT oid FROM pg_class WHERE relnamespace = home);
   adds_remove boolean = NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = home AND proname = 'sse_remove');
+  allows_publication CONSTANT boolean = true;  -- if a publication covers the tables, this file only warns
   inherited record;
   role_name text;
 BEGIN
@@ -66,7 +67,8 @@ BEGIN
   IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'sse_offset'::regclass AND tgname = 'sse_copy_asleep') THEN
     CREATE TRIGGER sse_copy_asleep AFTER UPDATE ON sse_offset FOR EACH ROW EXECUTE FUNCTION sse_copy_asleep();
   END IF;
-  INSERT INTO sse_offset DEFAULT VALUES ON CONFLICT DO NOTHING;
+  -- Forced row-level security would reject the row even if it exists. A node creates it if it is missing.
+  INSERT INTO sse_offset SELECT WHERE NOT row_security_active('sse_offset') ON CONFLICT DO NOTHING;
 
   -- Notifies the node only if it is asleep, because a transaction that notifies holds a server-wide lock while it
   -- commits. Such a transaction also cannot be prepared. Any role may call this: it only makes a node read the table.
@@ -74,7 +76,8 @@ BEGIN
   LANGUAGE plpgsql SECURITY DEFINER SET search_path FROM CURRENT AS $$
   BEGIN
     IF (SELECT last_value = 1 FROM sse_asleep) AND pg_catalog.current_setting('max_prepared_transactions') = '0' THEN
-      PERFORM pg_catalog.pg_notify('sse_events', '');
+      -- A full notification queue would fail the application's commit. The node also polls once per second.
+      PERFORM pg_catalog.pg_notify('sse_events', '') WHERE pg_catalog.pg_notification_queue_usage() < 0.9;
     END IF;
   END $$;
   GRANT EXECUTE ON FUNCTION sse_wake TO PUBLIC;
@@ -113,7 +116,8 @@ BEGIN
   -- Make new tables and sequences, and the trigger function, private to their owner despite any default privileges.
   FOR inherited IN
     SELECT DISTINCT 'TABLE ' || oid::regclass AS object, grantee FROM pg_class, aclexplode(relacl)
-    WHERE relnamespace = home AND oid <> ALL (tables_before) AND starts_with(relname, 'sse_') AND grantee <> relowner
+    WHERE relnamespace = home AND oid <> ALL (relations_before) AND starts_with(relname, 'sse_')
+      AND grantee <> relowner
     UNION
     SELECT 'FUNCTION sse_copy_asleep', grantee FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner)))
     WHERE oid = 'sse_copy_asleep'::regproc AND grantee <> proowner
@@ -122,7 +126,7 @@ BEGIN
       || CASE WHEN inherited.grantee = 0 THEN 'PUBLIC' ELSE inherited.grantee::regrole::text END;
   END LOOP;
 
-  IF 'sse_asleep'::regclass <> ALL (tables_before) THEN
+  IF 'sse_asleep'::regclass <> ALL (relations_before) THEN
     -- pg_dump reads every sequence, so roles that could make a backup before the upgrade need access to the new one.
     FOR role_name IN
       SELECT CASE WHEN grantee = 0 THEN 'PUBLIC' ELSE grantee::regrole::text END
@@ -142,6 +146,61 @@ BEGIN
       RAISE NOTICE 'postgres.sql: the helpers stay yours, as you may not give them to the owner of the tables';
     END;
   END IF;
+
+  <<checks>>
+  -- Reports what the tables break elsewhere in the database. postgres.sql and postgres-log.sql each have a copy of this
+  -- block, so that either file can be run alone.
+  DECLARE
+    our_names CONSTANT text = '^sse_(events|refused|offset|asleep|(events_id|refused_number)_seq|'
+      'log(_(meta|channels|deletions|evictions|values|notices|marker))?)$';
+    ours oid[] = ARRAY(SELECT oid FROM pg_class WHERE relnamespace = home AND relname ~ our_names);
+    theirs oid[] = ARRAY(
+      SELECT oid FROM pg_class c
+      WHERE relkind IN ('r', 'p') AND relname !~ our_names
+        AND relnamespace::regnamespace::text !~ '^(pg_|information_schema$)'
+        AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = c.tableoid AND objid = c.oid AND deptype = 'e'));
+    finding record;
+    problem text;
+    remedy text;
+  BEGIN
+    SELECT string_agg(DISTINCT quote_ident(pubname), ', ') AS publications,
+           bool_or(c.oid <> ALL (relations_before)) AS has_new_table,
+           string_agg(DISTINCT format('%I.%I', schemaname, tablename), ', ') AS tables
+    INTO finding FROM pg_publication_tables JOIN pg_class c ON relname = tablename
+    WHERE schemaname = current_schema() AND c.oid = ANY (ours);
+    IF finding.publications IS NOT NULL THEN
+      problem = format('the publication %s covers the tables of sse-cluster, so it replicates every event, and a '
+                       'subscriber that lacks these tables stops replicating altogether', finding.publications);
+      remedy = 'Limit the publication to your own tables, or use another database. Otherwise, run this SQL on each '
+        'subscriber that lacks the tables, and empty them there: TRUNCATE ' || finding.tables;
+      IF finding.has_new_table AND NOT allows_publication THEN
+        RAISE '%', problem USING HINT = remedy,
+          DETAIL = 'Nothing was changed. Once the subscribers are prepared, add --allow-publication.';
+      END IF;
+      RAISE WARNING '%', problem USING HINT = remedy;
+    END IF;
+
+    -- A role may be making backups if it can read all other tables, or if default privileges let it read new ones.
+    FOR finding IN
+      SELECT quote_ident(rolname) AS name, has_schema_privilege(r.oid, home, 'USAGE') AS has_usage FROM pg_roles r
+      WHERE rolcanlogin AND EXISTS (SELECT FROM unnest(ours) t WHERE NOT has_table_privilege(r.oid, t, 'SELECT'))
+        AND ((theirs <> '{}'
+              AND NOT EXISTS (SELECT FROM unnest(theirs) t WHERE NOT has_table_privilege(r.oid, t, 'SELECT')))
+          OR EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl)
+                     WHERE defaclobjtype = 'r' AND privilege_type = 'SELECT'
+                       AND (grantee = 0 OR pg_has_role(r.oid, grantee, 'USAGE'))))
+      ORDER BY rolname
+    LOOP
+      SELECT format('GRANT SELECT ON %s TO %s',
+                    string_agg(format('%I.%I', current_schema(), relname), ', ' ORDER BY relname), finding.name)
+      INTO remedy FROM pg_class WHERE oid = ANY (ours);
+      IF NOT finding.has_usage THEN
+        remedy = format('GRANT USAGE ON SCHEMA %I TO %s; %s', current_schema(), finding.name, remedy);
+      END IF;
+      RAISE WARNING 'pg_dump fails for the role %, which cannot read the tables of sse-cluster', finding.name
+        USING HINT = 'If this role makes backups, let it read all events: ' || remedy;
+    END LOOP;
+  END checks;
 
   PERFORM set_config('search_path', callers_path, true);
 END $install$;

@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <utility>
 
+#include "input/postgres/setup_checks.h"
 #include "shared/postgres/outbox_fence.h"
 #include "shared/postgres/parameters.h"
 
@@ -23,7 +24,8 @@ constexpr std::string_view kGreet = R"(LISTEN sse_events;
 SELECT pg_backend_pid() AS process, current_setting('max_prepared_transactions') <> '0' AS prepares,
   'sse_events'::regclass)";
 
-/// A role is reported if anyone can assume it, or if default privileges granted it more than an application needs.
+/// A role is reported if anyone can assume it, or if default privileges granted it more than an application needs. A
+/// role that can also read the sequence makes backups, and needs SELECT for that.
 constexpr std::string_view kInspect = R"(WITH tables AS (
   SELECT * FROM pg_class WHERE oid IN ('sse_events'::regclass, 'sse_offset'::regclass, 'sse_refused'::regclass)
 ), open AS (
@@ -33,17 +35,24 @@ constexpr std::string_view kInspect = R"(WITH tables AS (
     grantee = 0 OR grantee::regrole::text IN ('anon', 'authenticated')
     OR (NOT pg_has_role(grantee, 'USAGE')
       AND (relname::text, privilege_type) NOT IN (('sse_events', 'INSERT'), ('sse_offset', 'SELECT'))
+      AND (privilege_type = 'SELECT' AND has_table_privilege(grantee, to_regclass('sse_asleep'), 'SELECT')) IS NOT TRUE
       AND EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl) given WHERE given.grantee = rights.grantee
         AND defaclobjtype = 'r' AND defaclrole = relowner AND defaclnamespace IN (0, relnamespace))))
-), policies AS (
-  SELECT * FROM pg_policy WHERE polrelid = 'sse_events'::regclass AND polcmd IN ('r', '*')
-    AND EXISTS (SELECT FROM unnest(polroles) role WHERE role = 0 OR pg_has_role(role, 'USAGE'))
+), hidden AS (
+  SELECT * FROM tables WHERE row_security_active(oid) AND (
+    SELECT bool_and(polpermissive) AND bool_or(pg_get_expr(coalesce(polqual, polwithcheck), polrelid) = 'true')
+    FROM pg_policy
+    WHERE polrelid = tables.oid AND polcmd::text IN ('*', CASE relname WHEN 'sse_refused' THEN 'a' ELSE 'r' END)
+      AND EXISTS (SELECT FROM unnest(polroles) role WHERE role = 0 OR pg_has_role(role, 'USAGE'))) IS NOT TRUE
 )
 SELECT to_regclass('sse_asleep') IS NULL AS old, roles,
   'REVOKE ALL ON ' || (SELECT string_agg(relnamespace::regnamespace || '.' || relname, ', ' ORDER BY relname)
     FROM tables) || ' FROM ' || roles AS revoke,
-  row_security_active('sse_events') AND (SELECT bool_and(polpermissive)
-    AND bool_or(pg_get_expr(polqual, polrelid) = 'true') FROM policies) IS NOT TRUE AS hides,
+  (SELECT string_agg(format('CREATE POLICY %I ON %s.%I TO %I USING (true)', 'sse_node_' || current_user,
+    relnamespace::regnamespace, relname, current_user), '; ' ORDER BY relname) FROM hidden) AS policies,
+  (SELECT format('--schema %I --node-role %I', current_setting('sse.schema'), current_user)
+    FROM tables JOIN pg_namespace n ON n.oid = relnamespace
+    WHERE relname = 'sse_events' AND current_setting('sse.schema') NOT IN ('', nspname)) AS setup_flags,
   node, until, last < 0 AND abs(last + extract(epoch FROM clock_timestamp())) < 15 AS split
 FROM (SELECT string_agg(role, ', ' ORDER BY role) AS roles FROM open) named LEFT JOIN sse_offset ON true)";
 
@@ -183,6 +192,12 @@ void addToList(std::string& list, std::string_view item) {
   list += item;
 }
 
+std::string searchPathFor(std::string_view schema) {
+  if (schema.empty()) return "SET LOCAL sse.schema = '';\n";
+  return filled("SET LOCAL sse.schema = {name}; SET LOCAL search_path = {name}, public;\n",
+                {{"name", quoteIdentifier(schema)}});
+}
+
 /// Removes the last word from `words`, and returns it.
 std::string_view popWord(std::string_view& words) {
   const auto space = words.rfind(' ');
@@ -215,15 +230,15 @@ void Settled::add(const Settled& other) {
 }
 
 Statements::Statements(std::string_view node, std::string_view schema)
-    : node_(node),
-      is_own_("starts_with(node, " + literal(node) + ")"),
-      search_path_(schema.empty() ? "" : "SET LOCAL search_path = " + quoteIdentifier(schema) + ", public;\n") {}
+    : node_(node), is_own_("starts_with(node, " + literal(node) + ")"), search_path_(searchPathFor(schema)) {}
 
 std::string Statements::transaction(std::string_view isolation, const std::string& statements) const {
-  return filled(kBegin, {{"isolation", isolation}}) + search_path_ + statements;
+  return filled(kBegin, {{"isolation", isolation}}) + search_path_ + kLockOutbox + kRequireOwnOutbox + statements;
 }
 
-std::string Statements::greet() const { return search_path_ + std::string(kGreet); }
+std::string Statements::greet() const {
+  return search_path_ + kRequireOwnOutbox + kRequirePrivileges + std::string(kGreet);
+}
 
 std::string Statements::inspect() const { return transaction(kCommitted, std::string(kInspect)); }
 

@@ -71,8 +71,9 @@ class Statements {
   /// Runs LISTEN. Returns the backend's `process` ID, and `prepares`: whether prepared transactions, which cannot
   /// notify, are enabled.
   [[nodiscard]] std::string greet() const;
-  /// Returns `old` (the schema is outdated), `hides` (row security may hide rows), `roles` that have privileges that
-  /// they should not have, and `revoke`, the statement that revokes those.
+  /// Returns `old` (the schema is outdated), `roles` that have privileges that they should not have, and `revoke`, the
+  /// statement that revokes those. If row security may hide rows, `policies` has the statements that reveal them. If
+  /// the node has fallen back to `public`, `setup_flags` has the flags of `sse-cluster sql` that create its own outbox.
   /// Also returns the lease's `node` and `until`, and `split`: whether a node has run reportSplit in the last 15 s.
   [[nodiscard]] std::string inspect() const;
   /// Notifies all nodes that this one is not connected to the node with the lease.
@@ -100,7 +101,7 @@ class Statements {
 
   std::string node_;
   std::string is_own_;       // an SQL condition: this process has the lease
-  std::string search_path_;  // the SQL statement that sets the search path, or empty
+  std::string search_path_;  // the SQL statements that set the search path and `sse.schema`
 };
 
 }  // namespace sse::postgres

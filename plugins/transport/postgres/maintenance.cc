@@ -17,6 +17,7 @@ Maintenance::Maintenance(Host& host, Session& session, const LogConfig& config)
     : host_(host),
       session_(session),
       config_(config),
+      outbox_monitor_(host, session),
       bytes_(host.metrics().gauge("sse_postgres_log_bytes", "estimated size of the event log, including indexes")),
       oldest_age_(host.metrics().gauge("sse_postgres_oldest_event_age_seconds", "age of the oldest event in the log")),
       pending_deletions_(host.metrics().gauge("sse_postgres_pending_deletions",
@@ -29,6 +30,7 @@ void Maintenance::run() {
   if (!session_.isOpen()) return;
   timer_ = host_.loop().after(kMaintenanceInterval, [this] { run(); });
   if (std::exchange(is_running_, true)) return;
+  outbox_monitor_.poll();
   auto& link = session_.requests();
   const auto max_age = Parameter::bigint(values_lag_ ? 0 : config_.max_age.count());
   link.send({link.call("maintain", {session_.token(), max_age, numberParameter(config_.max_bytes)}),

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "transport/postgres/config.h"
+#include "transport/postgres/outbox_monitor.h"
 #include "transport/postgres/session.h"
 
 namespace sse::postgres::transport {
@@ -23,6 +24,7 @@ class Maintenance {
   Host& host_;
   Session& session_;
   const LogConfig config_;
+  OutboxMonitor outbox_monitor_;
   Gauge& bytes_;
   Gauge& oldest_age_;
   Gauge& pending_deletions_;

@@ -1,5 +1,5 @@
 -- Creates the event log of sse-cluster's postgres transport in the first schema of the search_path. Requires
--- PostgreSQL 13 or newer. Run it again to upgrade: that keeps all events and privileges, and does not block nodes.
+-- PostgreSQL 13 or newer. Run it again to upgrade: that keeps all events and the nodes' access, and does not block nodes.
 --
 -- If the nodes connect with a different role than the one that ran this file, also run:
 --
@@ -9,6 +9,8 @@ DECLARE
   callers_path text = current_setting('search_path');
   home oid = (SELECT oid FROM pg_namespace WHERE nspname = current_schema());
   relations_before oid[];
+  allows_publication CONSTANT boolean = true;  -- if a publication covers the tables, this file only warns
+  node_roles oid[];
   item record;
 BEGIN
   IF home IS NULL THEN
@@ -191,6 +193,15 @@ BEGIN
     IF FOUND THEN
       RAISE 'permission denied: the role % lacks %', current_user, missing USING ERRCODE = 'insufficient_privilege';
     END IF;
+    SELECT t INTO missing FROM sse_log_tables() t, unnest('{r,a,w,d}'::"char"[]) command
+    WHERE row_security_active(t) AND NOT EXISTS (
+      SELECT FROM pg_policy, unnest(polroles) grantee
+      WHERE polrelid = t AND polpermissive AND polcmd IN ('*', command)
+        AND (grantee = 0 OR pg_has_role(grantee, 'USAGE')));
+    IF FOUND THEN
+      RAISE 'permission denied: row-level security is enabled on %, and the role % lacks a policy', missing,
+        current_user USING ERRCODE = 'insufficient_privilege';
+    END IF;
     -- A restore adds a table's primary key after its rows. Writing earlier could make the restore fail.
     SELECT t INTO missing FROM sse_log_tables() t
     WHERE NOT EXISTS (SELECT FROM pg_index WHERE indrelid = t AND indisprimary);
@@ -326,6 +337,11 @@ BEGIN
     )
     SELECT coalesce(known, number) FROM numbered ORDER BY i;
 
+    -- A duplicate's original may not have reached the synchronous replica, and a commit waits for the replica only if
+    -- its transaction has written WAL. A row lock writes WAL without leaving a dead row.
+    IF NOT EXISTS (SELECT FROM sse_log WHERE number = newest + 1) THEN
+      PERFORM FROM sse_log_meta FOR KEY SHARE;
+    END IF;
     IF kinds && '{6,7}' THEN
       INSERT INTO sse_log_channels SELECT number, unnest(more_channels) FROM sse_log WHERE number > newest
       ON CONFLICT DO NOTHING;
@@ -376,7 +392,7 @@ BEGIN
   DECLARE
     name bytea;
     start bigint;
-    numbers bigint[] = '{}';
+    numbers bigint[] = ARRAY[]::bigint[];
   BEGIN
     IF cardinality(names) = 0 THEN
       RETURN ARRAY(SELECT number FROM sse_log WHERE number > after AND number <= until ORDER BY number LIMIT max_count);
@@ -625,6 +641,7 @@ BEGIN
   CREATE OR REPLACE FUNCTION sse_log_grant(role_name name) RETURNS void LANGUAGE plpgsql AS $$
   DECLARE
     home regnamespace = (SELECT relnamespace FROM pg_class WHERE oid = 'sse_log'::regclass);
+    wanted record;
   BEGIN
     IF NOT has_schema_privilege(role_name, home, 'USAGE') THEN
       EXECUTE format('GRANT USAGE ON SCHEMA %s TO %I', home, role_name);
@@ -635,6 +652,15 @@ BEGIN
     EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO %I',
                    (SELECT string_agg(oid::regprocedure::text, ', ') FROM pg_proc
                     WHERE pronamespace = home AND starts_with(proname, 'sse_log_')), role_name);
+    -- The owner needs a policy too, because sse_log_index reads as the owner, and row-level security can be forced.
+    FOR wanted IN
+      SELECT DISTINCT t, grantee, ('sse_node_' || grantee)::name AS policy
+      FROM sse_log_tables() t JOIN pg_class c ON c.oid = t, unnest(ARRAY[role_name, pg_get_userbyid(relowner)]) grantee
+      WHERE relrowsecurity
+    LOOP
+      CONTINUE WHEN EXISTS (SELECT FROM pg_policy WHERE polrelid = wanted.t AND polname = wanted.policy);
+      EXECUTE format('CREATE POLICY %I ON %s TO %I USING (true)', wanted.policy, wanted.t, wanted.grantee);
+    END LOOP;
   END $$;
 
   -- Deletes all events and saved values, and starts a new epoch. Clients receive a gap.
@@ -683,10 +709,86 @@ BEGIN
       || CASE WHEN item.grantee = 0 THEN 'PUBLIC' ELSE item.grantee::regrole::text END;
   END LOOP;
 
+  -- Only roles that may append can call the functions. Some may have got that privilege without sse_log_grant.
+  node_roles = ARRAY(
+    SELECT grantee FROM pg_class, aclexplode(coalesce(relacl, acldefault('r', relowner)))
+    WHERE oid = 'sse_log'::regclass AND privilege_type = 'INSERT'
+    UNION SELECT roleid FROM pg_auth_members WHERE roleid = to_regrole('pg_write_all_data'));
+  FOR item IN
+    SELECT p.oid::regprocedure AS name, grantee = ANY (node_roles) AS is_node,
+           CASE WHEN grantee = 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS role
+    FROM pg_proc p, LATERAL (
+      SELECT grantee FROM aclexplode(coalesce(proacl, acldefault('f', proowner))) UNION SELECT unnest(node_roles)) roles
+    -- An application's own function, such as a trigger, may have the same prefix.
+    WHERE pronamespace = home AND grantee <> proowner AND substring(proname FROM '^sse_log_(.*)') IN (
+      'generation', 'lock', 'evicted', 'hidden', 'note', 'check', 'tables', 'require_usable', 'enter', 'start',
+      'append', 'feed', 'find', 'visible', 'page', 'last', 'value_state', 'value_page', 'save_values', 'evict',
+      'erase_events', 'erase', 'maintain', 'grant', 'reset')
+  LOOP
+    EXECUTE format(CASE WHEN item.is_node THEN 'GRANT EXECUTE ON FUNCTION %s TO %s'
+                        ELSE 'REVOKE ALL ON FUNCTION %s FROM %s CASCADE' END, item.name, item.role);
+  END LOOP;
+
   -- Initialize a new log. If only some tables were missing, their rows are lost, and this stores a hole.
   IF EXISTS (SELECT FROM sse_log_tables() t WHERE t::oid <> ALL (relations_before)) THEN
     DELETE FROM sse_log_marker;
     PERFORM sse_log_enter(1, '', 0, '');
   END IF;
+
+  <<checks>>
+  -- Reports what the tables break elsewhere in the database. postgres.sql and postgres-log.sql each have a copy of this
+  -- block, so that either file can be run alone.
+  DECLARE
+    our_names CONSTANT text = '^sse_(events|refused|offset|asleep|(events_id|refused_number)_seq|'
+      'log(_(meta|channels|deletions|evictions|values|notices|marker))?)$';
+    ours oid[] = ARRAY(SELECT oid FROM pg_class WHERE relnamespace = home AND relname ~ our_names);
+    theirs oid[] = ARRAY(
+      SELECT oid FROM pg_class c
+      WHERE relkind IN ('r', 'p') AND relname !~ our_names
+        AND relnamespace::regnamespace::text !~ '^(pg_|information_schema$)'
+        AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = c.tableoid AND objid = c.oid AND deptype = 'e'));
+    finding record;
+    problem text;
+    remedy text;
+  BEGIN
+    SELECT string_agg(DISTINCT quote_ident(pubname), ', ') AS publications,
+           bool_or(c.oid <> ALL (relations_before)) AS has_new_table,
+           string_agg(DISTINCT format('%I.%I', schemaname, tablename), ', ') AS tables
+    INTO finding FROM pg_publication_tables JOIN pg_class c ON relname = tablename
+    WHERE schemaname = current_schema() AND c.oid = ANY (ours);
+    IF finding.publications IS NOT NULL THEN
+      problem = format('the publication %s covers the tables of sse-cluster, so it replicates every event, and a '
+                       'subscriber that lacks these tables stops replicating altogether', finding.publications);
+      remedy = 'Limit the publication to your own tables, or use another database. Otherwise, run this SQL on each '
+        'subscriber that lacks the tables, and empty them there: TRUNCATE ' || finding.tables;
+      IF finding.has_new_table AND NOT allows_publication THEN
+        RAISE '%', problem USING HINT = remedy,
+          DETAIL = 'Nothing was changed. Once the subscribers are prepared, add --allow-publication.';
+      END IF;
+      RAISE WARNING '%', problem USING HINT = remedy;
+    END IF;
+
+    -- A role may be making backups if it can read all other tables, or if default privileges let it read new ones.
+    FOR finding IN
+      SELECT quote_ident(rolname) AS name, has_schema_privilege(r.oid, home, 'USAGE') AS has_usage FROM pg_roles r
+      WHERE rolcanlogin AND EXISTS (SELECT FROM unnest(ours) t WHERE NOT has_table_privilege(r.oid, t, 'SELECT'))
+        AND ((theirs <> '{}'
+              AND NOT EXISTS (SELECT FROM unnest(theirs) t WHERE NOT has_table_privilege(r.oid, t, 'SELECT')))
+          OR EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl)
+                     WHERE defaclobjtype = 'r' AND privilege_type = 'SELECT'
+                       AND (grantee = 0 OR pg_has_role(r.oid, grantee, 'USAGE'))))
+      ORDER BY rolname
+    LOOP
+      SELECT format('GRANT SELECT ON %s TO %s',
+                    string_agg(format('%I.%I', current_schema(), relname), ', ' ORDER BY relname), finding.name)
+      INTO remedy FROM pg_class WHERE oid = ANY (ours);
+      IF NOT finding.has_usage THEN
+        remedy = format('GRANT USAGE ON SCHEMA %I TO %s; %s', current_schema(), finding.name, remedy);
+      END IF;
+      RAISE WARNING 'pg_dump fails for the role %, which cannot read the tables of sse-cluster', finding.name
+        USING HINT = 'If this role makes backups, let it read all events: ' || remedy;
+    END LOOP;
+  END checks;
+
   PERFORM set_config('search_path', callers_path, true);
 END $install$;

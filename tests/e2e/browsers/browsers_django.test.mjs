@@ -62,7 +62,7 @@ Order.objects.update(item="rice")`;
 /** Starts the two nodes of the guide's last step, and returns the second. `secret` is a shell command that sets it. */
 async function startPostgresNodes(stage, guide, secret) {
   const database = await (await Postgres.begin(stage)).database('');
-  const first = guide.code('sql --log').replace(/postgresql:\S+/, database.url);
+  const first = guide.code('export POSTGRES_URL').replace(/postgresql:\S+/, database.url);
   await guide.startSite(`${secret}\n${first}`, `http://127.0.0.1:${guide.node.port}/readyz`);
   const port = await freePort();
   const second = guide.code('--node.name second').replace('8081', port);
@@ -79,6 +79,7 @@ scenario(
     await guide.startSite(guide.code('runserver'));
     const [ann, bob] = [await Shop.open(stage, guide.site, 'ann'), await Shop.open(stage, guide.site, 'bob')];
 
+    assert.doesNotMatch(node.output, /jwt-any-audience/);
     await ann.order('tea');
     await bob.shows('1 tea ann new Ship');
     await bob.clickLastRow();

@@ -20,7 +20,7 @@ for (const [language, prepare] of Object.entries(languages)) {
       const command = await prepare(guide, 'server');
       guide.install('pg', 'tests/node_modules/pg');
       await guide.run('openssl rand');
-      await guide.startNode();
+      await guide.startNode('sse-cluster start node.json');
       await guide.startSite(`DATABASE_URL=${database.url} ${command}`);
       const page = await guide.open();
       await page.shows('Order 1: new');

@@ -201,8 +201,9 @@ describe('input/postgres', { concurrency: 3 }, () => {
     const page = readFileSync(join(root, 'docs/postgres.md'), 'utf8');
     const blocks = (language) =>
       [...page.matchAll(RegExp(`\`\`\`${language}\n([^]*?)\`\`\``, 'g'))].map(([, text]) => text);
-    const [first, grants] = blocks('sql');
-    const database = await server.database(`${schema}; CREATE ROLE app; CREATE ROLE nodes LOGIN; ${grants}
+    const [first] = blocks('sql');
+    const setup = await run(page.match(/sse-cluster (sql --all .*) >/)[1].split(' '));
+    const database = await server.database(`CREATE ROLE app; CREATE ROLE nodes LOGIN; ${setup.stdout}
       CREATE TABLE orders AS SELECT 42 AS id, 'new' AS state; GRANT ALL ON orders TO app`);
     const node = await stage.node(reading({ url: database.url.replace('postgres@', 'nodes@') }));
     const reader = await stage.subscribe(node, '/subscribe/orders%2F42');

@@ -1,47 +1,92 @@
-// The commands of docs/postgres-log.md, run by roles without special privileges.
+// The setup commands of the PostgreSQL and Django guides, run by roles without special privileges.
 import assert from 'node:assert/strict';
 import { GuideProject } from '../../harness/guide_project.mjs';
 import { publishAll } from '../../harness/http.mjs';
 import { PgBouncer } from '../../harness/pgbouncer.mjs';
 import { Database } from '../../harness/postgres.mjs';
-import { PostgresServer } from '../../harness/postgres_server.mjs';
+import { OwnedDatabase, startServerWithRoles } from '../../harness/postgres_setup.mjs';
 import { scenario } from '../../harness/stage.mjs';
 
 scenario(
-  'the setup of docs/postgres-log.md works with a second role, and a second schema has its own log and outbox',
+  'two commands of docs/postgres.md lead from an empty database to a delivered event, also in a second schema',
   async (stage) => {
-    const server = await PostgresServer.begin(stage);
-    await server.sql('CREATE ROLE app LOGIN; CREATE ROLE nodes LOGIN; CREATE DATABASE shop OWNER app');
-    const urlOf = (role) => `postgresql://${role}@127.0.0.1:${server.port}/shop`;
-    const startNode = (url, more) => stage.node({ transport: 'postgres', postgres: { url }, ...more });
-    const guide = await GuideProject.create(stage, 'docs/postgres-log.md');
-    guide.save('postgres-url', `${urlOf('app')}\n`);
+    const server = await startServerWithRoles(stage);
+    const database = await OwnedDatabase.create(server);
+    const guide = await GuideProject.create(stage, 'docs/postgres.md');
+    const setUp = (url, flags = '') =>
+      guide.shell(
+        guide
+          .code('sql --all')
+          .replace(/postgresql:\S+/, url)
+          .replace('--all', `--all ${flags}`),
+      );
+    await assert.rejects(setUp(database.url('other')), /permission denied/);
+    await assert.rejects(setUp(database.url('owner'), '--shema events'), /did you mean --schema/);
 
-    await guide.shell(guide.code('sql --log | psql'));
-    const start = `HTTP_ADDRESS=127.0.0.1 DISCOVERY=hosts ${guide.code('sse-cluster start')}`;
+    await setUp(database.url('owner'));
+    guide.save('postgres-url', `${database.url('nodes')}\n`);
+    const start = `HTTP_ADDRESS=127.0.0.1 DISCOVERY=hosts ${guide.code('start --transport postgres')}`;
     await guide.startSite(start, `http://127.0.0.1:${guide.node.port}/readyz`);
-    const [lastEventId] = await publishAll(guide.node, '/publish/news', [1, 2]);
-
-    await guide.shell(`psql ${urlOf('app')} -c "${guide.code('sse_log_grant')}"`);
-    const reader = await stage.subscribe(await startNode(urlOf('nodes')), '/subscribe/news', { lastEventId });
-    assert.deepEqual(await reader.take(1), ['2']);
-
-    await guide.shell(`sse-cluster sql | psql ${urlOf('app')}`);
+    await database.assertDelivers(stage, guide.node);
 
     // A pooler gives the same server connection to its next client, so the command must not leave settings behind.
-    const pooler = await PgBouncer.start(stage, server, { user: 'app', database: 'shop' });
-    const pooled = new Database(pooler.port, 'shop');
-    guide.save('postgres-url', `${pooled.url}\n`);
-    await guide.shell(guide.code('CREATE SCHEMA'));
-    await guide.shell(guide.code('CREATE SCHEMA')); // an upgrade repeats the command
+    const pooler = await PgBouncer.start(stage, server, { user: 'owner', database: database.name });
+    const pooled = new Database(pooler.port, database.name);
+    await setUp(pooled.url, guide.code('--schema events'));
+    await setUp(pooled.url, guide.code('--schema events')); // an upgrade repeats the command
     assert.deepEqual(await pooled.query('SELECT current_schema'), [{ current_schema: 'public' }]);
-    const separate = await startNode(`${urlOf('app')}?${guide.code('schema=')}`, { input: ['postgres'] });
+    const separate = await stage.node(
+      database.config({ postgres: { url: `${database.url('nodes')}?${guide.code('schema=')}` } }),
+    );
+    const reader = await stage.subscribe(guide.node, '/subscribe/news');
     const separateReader = await stage.subscribe(separate, '/subscribe/news');
-    await pooled.query(`SELECT sse_publish('news', 'shared'), ${guide.code('events.sse_publish')}('news', 'separate')`);
+    await database.sql(`SELECT ${guide.code('events.sse_publish')}('news', 'separate')`, 'app');
     assert.deepEqual(await separateReader.take(1), ['separate']);
-    assert.deepEqual(await pooled.query('SELECT data FROM public.sse_events'), [{ data: 'shared' }]);
-    await publishAll(guide.node, '/publish/news', [3]);
-    assert.deepEqual(await reader.take(1), ['3']);
+    await publishAll(guide.node, '/publish/news', [1]);
+    assert.deepEqual(await reader.take(1), ['1']);
   },
   { seconds: 90 },
+);
+
+const djangoTest = `from django.db import connection
+from django.test import TestCase
+
+class OutboxTest(TestCase):
+    def test_publish(self):
+        with connection.cursor() as cursor:
+            cursor.execute("SELECT sse_publish(%s, %s)", ["news", "hello"])
+            cursor.execute("SELECT data FROM sse_events")
+            print(cursor.fetchall())
+`;
+
+scenario(
+  'the migration of docs/django.md sets up the database and the test database',
+  async (stage) => {
+    const server = await startServerWithRoles(stage);
+    await server.sql('ALTER ROLE owner CREATEDB');
+    const database = await OwnedDatabase.create(server);
+    const guide = await GuideProject.create(stage, 'docs/django.md');
+    await guide.installPython('docs/examples/orders-django/requirements.txt');
+    const settings = {
+      ENGINE: 'django.db.backends.postgresql',
+      NAME: database.name,
+      USER: 'owner',
+      HOST: '127.0.0.1',
+      PORT: server.port,
+    };
+    guide.save(
+      'shop/settings.py',
+      `${guide.code('INSTALLED_APPS')}DATABASES["default"] = ${JSON.stringify(settings)}\n`,
+    );
+    const manage = (command) => guide.shell(`JWT_SECRET=${'s'.repeat(32)} python manage.py ${command}`);
+    await manage('makemigrations shop');
+    await guide.shell(guide.code('> shop/migrations'));
+    guide.save(guide.code('0002_sse_cluster.py'), guide.code('RunSQL'));
+    guide.save('shop/tests.py', djangoTest);
+
+    await manage('migrate');
+    assert.equal(await database.sql('SELECT format FROM sse_log_meta'), '1');
+    assert.match(await manage('test shop.tests'), /\[\('hello',\)\]/);
+  },
+  { seconds: 180 },
 );

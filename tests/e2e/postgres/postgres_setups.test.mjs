@@ -213,7 +213,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
       await publish('shown');
       assert.deepEqual(await reader.take(1), ['shown']);
       const [policy] = (await warns(node, /postgres-row-security/)).text.match(/CREATE POLICY.*/);
-      await database.query(policy.replace('its_role', 'nodes'));
+      await database.query(policy);
       assert.deepEqual(await reader.take(1, 20000), ['hidden']);
       await stopsWarning(node, /postgres-row-security/);
     },
@@ -258,6 +258,21 @@ describe('input/postgres', { concurrency: 4 }, () => {
     await warns(node, /postgres-emptied/);
     await publish('after');
     assert.deepEqual(await reader.take(2), ['before', 'after']);
+  });
+
+  scenario('sse_publish does not notify while the notification queue is almost full', async (stage) => {
+    // Before PostgreSQL 17, the queue's size is fixed at 8 GB, so the test replaces the function that measures it.
+    const database = await server.database(`${schema} CREATE TABLE queue AS SELECT 0.95::float8 AS usage;
+      ALTER FUNCTION pg_notification_queue_usage RENAME TO real_queue_usage;
+      CREATE FUNCTION pg_catalog.pg_notification_queue_usage() RETURNS float8 LANGUAGE sql AS 'TABLE queue'`);
+    const session = await database.session(stage);
+    const notified = [];
+    session.on('notification', ({ channel }) => notified.push(channel));
+    await session.query('LISTEN sse_events; LISTEN emptied');
+    await session.query("SELECT sse_publish('c', '1'); UPDATE queue SET usage = 0; NOTIFY emptied");
+    await session.query("SELECT sse_publish('c', '2')");
+    await until('sse_publish notifies again', () => notified.includes('sse_events'));
+    assert.deepEqual(notified, ['emptied', 'sse_events']);
   });
 
   scenario('a transaction can be prepared after a quiet time', async (stage) => {

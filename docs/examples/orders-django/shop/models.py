@@ -7,7 +7,7 @@ from django.dispatch import receiver
 from sse_cluster import Client
 
 # A user is waiting for the response, so give up after 2 seconds instead of the default 30.
-events = Client(settings.SSE_NODE, secret=settings.SSE_SECRET, retry_timeout=2)
+events = Client(settings.SSE_NODE, secret=settings.SSE_SECRET, claims={"aud": "shop-events"}, retry_timeout=2)
 
 
 class Order(models.Model):
