@@ -201,6 +201,7 @@ const uses = {
   },
   'transport-disk': keepsEvents('disk'),
   'transport-nats': keepsEvents('nats'),
+  'transport-postgres': keepsEvents('postgres'),
   'transport-redis': keepsEvents('redis'),
   'transport-relay': byHosts,
 };

@@ -113,13 +113,14 @@ const rows = [
   { transport: transports.redis, proxy: 'nginx', serverSettings: [] },
   { transport: transports.redisBatches, proxy: 'nginx', serverSettings: [], feature: 'redis-batches' },
   { transport: transports.nats, proxy: 'haproxy' },
+  { transport: transports.postgres, proxy: 'nginx' },
   { transport: transports.disk },
 ];
 
 describe('an upgrade, a rollback and another upgrade under load', { concurrency: true }, () => {
   for (const row of rows) {
     released(`${row.transport.name}: no event, run or value is lost`, (...args) => upgradeAndRollBack(...args, row), {
-      only: (release) => release.supports(row.feature ?? 'values'),
+      only: (release) => release.has(`transport-${row.transport.plugin}`) && release.supports(row.feature ?? 'values'),
       skip: row.transport.skip || (row.proxy && noProxy),
       seconds: 400,
     });
