@@ -154,7 +154,7 @@ const std::vector<Command>& commands() {
        0, 1, Takes::Options,
        withAccess({{"round-trip", "CHANNEL", "publish, subscribe and resume on this channel, using the node at URL"}})},
       {"new-plugin", "KIND NAME [DIRECTORY]",
-       "create a project for a plugin of the kind auth, discovery, filter, input, protocol or transport", 2, 3,
+       "create a plugin project; KIND is auth, discovery, discovery-http, filter, input, protocol or transport", 2, 3,
        Takes::Nothing, kNoFlags},
       {"import", "EXPORT|- [-c FILE] [--keep-ids] [--allow-eviction] [--OPTION VALUE ...]",
        "write a file from export into the unused storage that the configuration names, before its nodes start", 1, 1,

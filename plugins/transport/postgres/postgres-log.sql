@@ -1,5 +1,5 @@
 -- Creates the event log of sse-cluster's postgres transport in the first schema of the search_path. Requires
--- PostgreSQL 13 or newer. Run it again to upgrade: that keeps all events and the nodes' access, and does not block nodes.
+-- PostgreSQL 13 or newer. Run it again to upgrade: that keeps all events and grants, and does not block nodes.
 --
 -- If the nodes connect with a different role than the one that ran this file, also run:
 --

@@ -48,7 +48,8 @@ function narrowed(before, after, path = '') {
 const correctedDefaults = [
   // Common proxies keep idle connections for longer.
   'limits.idle_time: default was "75s", is "95s"',
-  // This applied to each event loop, so it grew with the number of cores.
+  // These applied to each event loop, so they grew with the number of cores.
+  'stream.lookup_budget: default was "4MiB", is undefined',
   'stream.stalled_budget: default was "128MiB", is undefined',
   // A crash lost acknowledged events.
   'publish.wait: default was "journal", is "brief"',

@@ -1,4 +1,4 @@
-// The contract tests on PostgreSQL, which the default test command does not install.
+// The contract tests on PostgreSQL.
 import { readdirSync } from 'node:fs';
 import { runContractOn } from '../../harness/contract.mjs';
 import { transports } from '../../harness/transports.mjs';

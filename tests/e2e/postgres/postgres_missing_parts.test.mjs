@@ -11,7 +11,8 @@ const shared = new Stage();
 let server;
 
 const advisedFlags = ({ text }) => text.match(/`sse-cluster sql (.*?)`/)[1].split(' ');
-const enableRowSecurity = `SELECT format('ALTER TABLE %I ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY', tablename)
+const enableRowSecurity = `
+  SELECT format('ALTER TABLE %I ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY', tablename)
   FROM pg_tables WHERE schemaname = 'public' \\gexec`;
 
 async function databaseWith(flags) {

@@ -100,7 +100,7 @@ for (const transport of selectTransports({ hasServer: true })) {
   );
 }
 
-for (const transport of selectTransports({ hasServer: true, defaultFormat: true, released: true })) {
+for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
   const { plugin, skip } = transport;
   released(
     `${transport.name}: a released node beside is not disturbed`,

@@ -293,7 +293,7 @@ released('relay: it shows every piece and a plain end', async (stage, release) =
   await assertPlain(stage, ...(await stage.pair({}, release.options)));
 });
 
-for (const transport of selectTransports({ hasServer: true, defaultFormat: true, released: true })) {
+for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
   released(
     `${transport.name}: it shows every piece and a plain end`,
     async (stage, release) => {

@@ -191,7 +191,7 @@ for (const transport of formats) {
   );
 }
 
-for (const transport of selectTransports({ hasServer: true, defaultFormat: true, released: true })) {
+for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
   const { name, skip } = transport;
   released(
     `${name}: the deletions of a released node apply here, and that node still reads the log`,
@@ -206,7 +206,7 @@ for (const transport of selectTransports({ hasServer: true, defaultFormat: true,
       const byName = subscriptions.filter(([path]) => !/match|last|mercure/.test(path));
       await assertSubscriptions(stage, old, 'on the released node', byName);
     },
-    { only: (release) => release.supports('values'), skip, seconds: 60 },
+    { only: (release) => release.supports('values') && release.has(`transport-${transport.plugin}`), skip, seconds: 60 },
   );
 }
 
