@@ -1,8 +1,8 @@
 // Compiles the plugins of releases, taken from git's history, with today's SDK.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { build, ctest } from './examples.mjs';
 import { root } from './process.mjs';
@@ -80,6 +80,7 @@ export class PluginSources {
 
   /** Compiles all files, including the plugin's own tests, as one unit without generating code. */
   async checkSyntax() {
+    if (existsSync(join(this.sources, 'Lua.cmake'))) this.#declareLuaScripts();
     return this.#compile(['-fsyntax-only', ...(await (precompiled ??= precompileHeaders()))]);
   }
 
@@ -92,6 +93,13 @@ export class PluginSources {
   async buildExample() {
     await ctest('example_plugin', { SSE_EXAMPLE: this.sources });
     return join(this.sources, 'work/build/plugins');
+  }
+
+  /** CMake generates this header of the Redis plugin. A syntax check needs only the names in it. */
+  #declareLuaScripts() {
+    const scripts = readdirSync(join(this.sources, 'lua')).filter((file) => file.endsWith('.lua'));
+    const constants = scripts.map((file) => `inline constexpr const char* ${basename(file, '.lua')} = "";\n`);
+    writeFileSync(join(this.sources, 'embedded_lua.h'), `namespace sse::redis::lua {\n${constants.join('')}}\n`);
   }
 
   async #buildRelay() {

@@ -222,7 +222,7 @@ describe('input/postgres', { concurrency: 3 }, () => {
     for (const more of [[], ['--postgres.url', 'postgresql://u:hunter2@[::1/x']]) {
       const { code, output } = await run(['check', '--input', 'postgres', ...more]);
       assert.notEqual(code, 0);
-      assert.match(output, /postgres\.url: expected postgresql:/);
+      assert.match(output, /postgres\.url: (expected postgresql:|the URL is missing)/);
       assert.doesNotMatch(output, /hunter2/);
     }
   });

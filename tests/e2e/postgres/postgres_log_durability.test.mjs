@@ -15,13 +15,18 @@ logTest('a retry waits for the synchronous replica, although its event is alread
   const node = await stage.node(logConfig(logUrl(server)));
   const request = { body: 'once', headers: { ...text, 'idempotency-key': 'k' }, timeout: 60_000 };
   const waiting = "FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
-  const findWaiting = () => server.sql(`SELECT pid ${waiting}`);
+  // A load report can also wait, if it happens to write WAL. Canceling that wait lets the event's append start.
+  const findWaiting = () =>
+    server.sql(`SELECT pid ${waiting} AND CASE
+      WHEN pid IN (SELECT pid FROM pg_locks WHERE relation = 'sse_log'::regclass AND mode = 'RowExclusiveLock')
+      THEN true WHEN wait_event = 'SyncRep' THEN pg_cancel_backend(pid) IS NULL END`);
 
   const first = call(node, 'POST', '/publish/c', request);
-  await server.sql(`SELECT pg_terminate_backend(${await until('the append waits', findWaiting, 30_000)})`);
+  const pid = await until('the append waits', findWaiting, 30_000);
+  await server.sql(`SELECT pg_terminate_backend(${pid})`);
   assert.equal((await first).status, 503);
   await assertHistory(stage, node, ['once']);
-  await untilSql(server, `NOT EXISTS (SELECT ${waiting})`);
+  await untilSql(server, `NOT EXISTS (SELECT ${waiting} AND pid = ${pid})`);
 
   let response;
   const retry = call(node, 'POST', '/publish/c', request).then((result) => (response = result));

@@ -105,8 +105,8 @@ for (const transport of selectTransports({ hasServer: true, defaultFormat: true 
   released(
     `${transport.name}: a released node beside is not disturbed`,
     async (stage, release) => {
-      const { nodes, server } = await startCluster(stage, transport, { size: 2, config });
-      const options = { servers: [server.address] };
+      const { nodes, storage } = await startCluster(stage, transport, { size: 2, config });
+      const { options } = storage;
       const old = await stage.node({ node: { name: 'old' }, transport: plugin, [plugin]: options }, release.options);
       const reader = await stage.subscribe(old, '/subscribe/news');
       const everything = await stage.subscribe(old, '/subscribe?match=*');

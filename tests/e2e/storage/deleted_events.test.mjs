@@ -206,7 +206,11 @@ for (const transport of selectTransports({ hasServer: true, defaultFormat: true 
       const byName = subscriptions.filter(([path]) => !/match|last|mercure/.test(path));
       await assertSubscriptions(stage, old, 'on the released node', byName);
     },
-    { only: (release) => release.supports('values') && release.has(`transport-${transport.plugin}`), skip, seconds: 60 },
+    {
+      only: (release) => release.supports('values') && release.has(`transport-${transport.plugin}`),
+      skip,
+      seconds: 60,
+    },
   );
 }
 
