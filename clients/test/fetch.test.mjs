@@ -297,7 +297,7 @@ scenario('respond publishes a Response only if it is a successful event stream',
     return Buffer.from(value).toString();
   };
   assert.equal(await firstRead({ headers: streamType }), 'data: x\n\n');
-  await assert.rejects(firstRead({ status: 429, headers: streamType }), { name: 'Lost' });
+  assert.match(await firstRead({ status: 429, headers: streamType }), /^\{"error".*status 429/);
   await assert.rejects(firstRead({ headers: { 'content-type': 'text/html' } }), { name: 'Lost' });
   await until('both errors are reported', () => errors.length === 2);
   assert.match(errors.sort().join(), /got status 200 and text\/html.*got status 429/);

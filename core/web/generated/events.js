@@ -288,6 +288,7 @@ var Stopped = class extends ClusterError {
 };
 var Lost = class extends ClusterError {
   name = "Lost";
+  errorType;
 };
 function unlessAborted(promise, signal) {
   if (!signal) return Promise.resolve(promise);
@@ -368,6 +369,15 @@ function explainForeignResponse(status) {
   const found = `got status ${status} with a body that is not from a node`;
   if (status === 413) return `${found}; raise the proxy's body limit, such as client_max_body_size in nginx`;
   return status >= 500 ? `${found}; check that the proxy can reach the nodes` : `${found}; check the URL`;
+}
+function publishUrlMistake(url) {
+  if (!new URL(url).pathname.endsWith("/publish")) return void 0;
+  return `nodes: expected a node's base URL, got ${url}; remove /publish, because the client adds it`;
+}
+function withUrlAdvice(url, error) {
+  if (!(error instanceof Refused) || ![404, 405, 415].includes(error.status)) return error;
+  const mistake = publishUrlMistake(url);
+  return mistake ? new Refused(`${mistake} (${error.detail})`, error.status, error.code) : error;
 }
 function unreachable(url, cause) {
   if (cause instanceof ClusterError) return cause;
@@ -647,7 +657,7 @@ var Retries = class {
     this.#maxBackoffMs = Math.min(ms, kMaxBackoffMs);
   }
   async after(node, error, headers) {
-    if (!(error instanceof Unavailable)) throw error;
+    if (!(error instanceof Unavailable)) throw withUrlAdvice(node, error);
     const now = performance.now();
     this.#notBefore.set(node, now + 1e3 * (Number(headers?.get("retry-after")) || 0));
     const isLimited = error.status === 429;
@@ -922,7 +932,7 @@ function expiryOf(token) {
   }
 }
 var kRetry = "retryTimeout";
-var kSignatures = { Client: [["nodes"], ["secret", "token", "identity", "claims", "waitForPeers", kRetry, "onRetry", "fetch"], ["patience"]], token: [["user"], ["subscribe", "publish", "end", "admin", "expires", "claims"], ["expiresIn"]], publish: [["channel", "data"], ["event", "id", "text", "key", kRetry], []], publishMany: [["events"], ["key", kRetry], []], remove: [["channel"], ["key", kRetry], []], values: [["channels"], ["match", kRetry], []], write: [["channel", "source"], ["format", "new", "run", "ttl", "writerTimeout", "window", "explain", kRetry], []], respond: [["prefix", "source"], ["waitUntil", "onError", "ttl", "writerTimeout", "window", "explain", kRetry], []], stop: [["channel"], ["run", kRetry], []], subscribe: [["channels"], ["match", "lastEventId", "last", "signal", kRetry], []], resumableFetch: [[], ["node", "token", "withCredentials", "onrun", kRetry, "fetch"], []] };
+var kSignatures = { Client: [["nodes"], ["secret", "token", "identity", "claims", "waitForPeers", kRetry, "onRetry", "fetch"], ["patience"]], token: [["user"], ["subscribe", "publish", "end", "admin", "expires", "claims"], ["expiresIn"]], publish: [["channel", "data"], ["event", "id", "text", "key", kRetry], []], publishMany: [["events"], ["key", kRetry], []], remove: [["channel"], ["key", kRetry], []], values: [["channels"], ["match", kRetry], []], write: [["channel", "source"], ["format", "new", "run", "ttl", "writerTimeout", "window", "explain", kRetry], []], respond: [["prefix", "source"], ["sendTo", "waitUntil", "onError", "maxEventBytes", "ttl", "writerTimeout", "window", "explain", kRetry], []], stop: [["channel"], ["run", kRetry], []], subscribe: [["channels"], ["match", "lastEventId", "last", "signal", kRetry], []], resumableFetch: [[], ["node", "token", "withCredentials", "onrun", kRetry, "fetch"], []] };
 var kMaxWarnings = 100;
 var warned = /* @__PURE__ */ new Set();
 function warnOnce(kind, message = kind) {

@@ -29,6 +29,7 @@ var import_arguments = require("../server/arguments.cjs");
 var import_protocol = require("./protocol.cjs");
 var import_run_reader = require("./run_reader.cjs");
 var import_run_status = require("./run_status.cjs");
+var import_split_events = require("./split_events.cjs");
 const kDefaultRetryMs = 3e5;
 function resumableFetch(options) {
   const { node, onrun, fetch: send = fetch, retryTimeout } = (0, import_arguments.checkOptions)("resumableFetch", options, arguments.length);
@@ -73,12 +74,12 @@ function responseOf(body, replyHeaders) {
 }
 function streamOf(nodes, channel, retryMs, signal) {
   const reading = (0, import_abort.linkedController)(signal);
-  const blocks = new import_run_reader.RunReader(nodes, channel, { retryMs, signal: reading.signal }).blocks();
+  const events = (0, import_split_events.joinEvents)(new import_run_reader.RunReader(nodes, channel, { retryMs, signal: reading.signal }).events(), channel);
   const encoder = new TextEncoder();
   async function pull(body) {
     try {
-      const { done, value } = await blocks.next();
-      if (!done) return body.enqueue(encoder.encode(value));
+      const { done, value } = await events.next();
+      if (!done) return body.enqueue(encoder.encode((0, import_protocol.blockOf)(value)));
       body.close();
     } catch (error) {
       body.error(error);

@@ -19,6 +19,7 @@ var __copyProps = (to, from, except, desc) => {
 var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: true }), mod);
 var stdin_exports = {};
 __export(stdin_exports, {
+  blockOf: () => blockOf,
   kRunType: () => kRunType,
   kStreamType: () => kStreamType,
   mediaTypeOf: () => mediaTypeOf
@@ -29,8 +30,15 @@ const kStreamType = "text/event-stream";
 function mediaTypeOf(response) {
   return response.headers.get("content-type")?.split(";")[0].trim().toLowerCase();
 }
+function blockOf({ event, data }) {
+  return `${event === "message" ? "" : `event: ${event}
+`}data: ${data.replace(/\r\n?|\n/g, "\ndata: ")}
+
+`;
+}
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
+  blockOf,
   kRunType,
   kStreamType,
   mediaTypeOf

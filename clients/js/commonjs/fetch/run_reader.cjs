@@ -25,11 +25,10 @@ module.exports = __toCommonJS(stdin_exports);
 var import_refusal = require("../refusal.cjs");
 var import_abort = require("../server/abort.cjs");
 var import_errors = require("../server/errors.cjs");
-var import_reader = require("../server/reader.cjs");
+var import_source_errors = require("../server/source_errors.cjs");
 var import_vector = require("../vector.cjs");
-var import_run_status = require("./run_status.cjs");
+var import_run_feed = require("./run_feed.cjs");
 const kPassDelaysMs = [0, 500, 1e3, 2e3];
-const kIdleMs = 3e3;
 const kPassesBeforeRestart = 3;
 const kCheckpointEvents = 256;
 const kBeginning = { count: 0, checksum: 0, seen: {} };
@@ -53,7 +52,7 @@ class RunReader {
     this.#retryMs = retryMs;
     this.#signal = signal;
   }
-  async *blocks() {
+  async *events() {
     let connectMs = Math.min(this.#retryMs, this.#nodes.retryTimeoutMs);
     let start = kBeginning;
     for (; ; ) {
@@ -62,24 +61,16 @@ class RunReader {
       if (!error) return;
       if (this.#failures === kPassDelaysMs.length) throw error;
       if (this.#failures > 0) this.#nodes.leave(this.#nodes.current);
-      start = this.#startAfter(error);
+      start = this.#failures < kPassesBeforeRestart ? this.#checkpoints.older : kBeginning;
       await (0, import_abort.sleep)(kPassDelaysMs[this.#failures++], this.#signal);
       connectMs = this.#retryMs;
     }
   }
   /**
-   * Goes back no further than necessary, because a long run is slow to read again, and may have lost its beginning.
-   * @param {Error} error `Unavailable` if the stream has only stalled.
-   */
-  #startAfter(error) {
-    if (this.#failures >= kPassesBeforeRestart) return kBeginning;
-    return error instanceof import_errors.Unavailable ? this.#delivered : this.#checkpoints.older;
-  }
-  /**
    * Returns nothing if the run is complete, and an error if another pass may succeed. It throws permanent errors.
    * @param {Position} start
    * @param {number} connectMs
-   * @returns {AsyncGenerator<string, Error | undefined, void>}
+   * @returns {AsyncGenerator<ReadEvent, Error | undefined, void>}
    */
   async *#pass(start, connectMs) {
     let { count, checksum } = start;
@@ -87,13 +78,13 @@ class RunReader {
     for await (const event of this.#consecutiveEvents(start, seen, connectMs)) {
       if (event instanceof Error) return event;
       if (event.ended) return count < this.#delivered.count ? this.#replaced() : void 0;
-      const block = blockOf(event);
       count += 1;
-      checksum = extendChecksum(checksum, block);
+      checksum = extendChecksum(checksum, `${event.event}
+${event.data}\r`);
       if (count === this.#delivered.count && checksum !== this.#delivered.checksum) return this.#replaced();
       if (count <= this.#delivered.count) continue;
       this.#advance({ count, checksum, seen: { ...seen }, id: event.id, identity: event.identity });
-      yield block;
+      yield event;
     }
     return this.#lost("some of its events have expired or are missing; load the saved response instead");
   }
@@ -108,74 +99,33 @@ class RunReader {
     this.#failures = 0;
   }
   /**
-   * Yields the run's events for as long as they are certain to be consecutive, or an error if the stream has stalled.
+   * Yields the run's events for as long as they are certain to be consecutive, or an error if the run is unknown.
    * @param {Position} start
    * @param {Vector} seen It is extended with each event.
-   * @param {number} retryMs
+   * @param {number} connectMs
    */
-  async *#consecutiveEvents(start, seen, retryMs) {
-    const options = { lastEventId: start.id, withOrigin: true, retryMs, signal: this.#signal };
-    const events = (0, import_reader.readEvents)(this.#nodes, [this.#channel], options);
+  async *#consecutiveEvents(start, seen, connectMs) {
+    const options = { lastId: start.id, seen, connectMs, retryMs: this.#retryMs, signal: this.#signal };
     let previous = start === kBeginning ? void 0 : start;
     let hasGap = false;
-    try {
-      for (let event; event = await this.#nextUnlessStalled(events, seen); ) {
-        if (event instanceof Error) return void (yield event);
-        if (event.ended && event.ended !== "done") throw this.#errorForEnd(event);
-        hasGap ||= event.event === "gap";
-        const isOfRun = event.ended || event.channel && event.identity;
-        if (!isOfRun) continue;
-        if (hasGap) return;
-        if (event.identity && (0, import_vector.covers)(seen, event.identity)) continue;
-        if (previous && mayRepeatBytes(previous, event)) return;
-        (0, import_vector.raise)(seen, event.identity ?? {});
-        previous = event;
-        yield event;
-      }
-    } finally {
-      await events.return();
+    for await (const event of new import_run_feed.RunFeed(this.#nodes, this.#channel, options).events()) {
+      if (event.ended && event.ended !== "done") throw this.#errorForEnd(event);
+      hasGap ||= event.event === "gap";
+      if (!(0, import_run_feed.isOfRun)(event)) continue;
+      if (hasGap) return;
+      if (event.identity && (0, import_vector.covers)(seen, event.identity)) continue;
+      if (previous && mayRepeatBytes(previous, event)) return;
+      (0, import_vector.raise)(seen, event.identity ?? {});
+      previous = event;
+      yield event;
     }
-  }
-  /**
-   * @param {AsyncGenerator<ReadEvent, void, void>} events
-   * @param {Vector} seen
-   */
-  async #nextUnlessStalled(events, seen) {
-    let watch;
-    let timer;
-    const stalled = new Promise((resolve) => {
-      timer = setTimeout(() => {
-        watch = (0, import_abort.linkedController)(this.#signal);
-        resolve(this.#detectStall(seen, watch.signal));
-      }, kIdleMs);
-    });
-    try {
-      return await Promise.race([events.next().then(({ value }) => value || void 0), stalled]);
-    } finally {
-      clearTimeout(timer);
-      watch?.abort();
-    }
-  }
-  /**
-   * Polls for as long as the model is merely silent. A stream alone cannot tell that from an unknown run, and takes two
-   * heartbeats to detect a dead connection.
-   * @param {Vector} seen
-   * @param {AbortSignal} signal
-   */
-  async #detectStall(seen, signal) {
-    while (!signal.aborted) {
-      const { state, newest = {} } = await (0, import_run_status.runStatus)(this.#nodes, this.#channel, { signal, retryMs: this.#retryMs });
-      if (state === "unknown") return this.#lost("the cluster has no such run; it may have expired or been deleted");
-      const isBehind = state === "ended" || !(0, import_vector.covers)(seen, newest);
-      await (0, import_abort.sleep)(isBehind ? kIdleMs * 2 ** this.#failures : kIdleMs, signal);
-      if (!isBehind) continue;
-      return new import_errors.Unavailable(`${this.#channel}: the run's events do not arrive; check that no proxy buffers them`);
-    }
+    yield this.#lost("the cluster has no such run; it may have expired or been deleted");
   }
   /** @param {ReadEvent} end */
   #errorForEnd({ ended, data }) {
     if (ended === "stopped") return new import_errors.Stopped(`${this.#channel}: the response was stopped`);
-    return this.#lost((0, import_refusal.parseJson)(data)?.detail ?? "the backend has stopped writing it");
+    const detail = (0, import_refusal.parseJson)(data)?.detail ?? "the backend has stopped writing it";
+    return Object.assign(this.#lost(detail), (0, import_source_errors.parseDetail)(detail));
   }
   #replaced() {
     return this.#lost("another run has replaced it");
@@ -189,12 +139,6 @@ function mayRepeatBytes(previous, next) {
   return previous.connection !== next.connection && epochOf(previous) !== epochOf(next);
 }
 const epochOf = ({ identity = {} }) => Object.keys(identity)[0];
-function blockOf({ event, data }) {
-  return `${event === "message" ? "" : `event: ${event}
-`}data: ${data.replaceAll("\n", "\ndata: ")}
-
-`;
-}
 function extendChecksum(checksum, text) {
   for (let i = 0; i < text.length; i += 1) checksum = Math.imul(checksum ^ text.charCodeAt(i), 16777619);
   return checksum;

@@ -19,35 +19,57 @@ var __copyProps = (to, from, except, desc) => {
 var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: true }), mod);
 var stdin_exports = {};
 __export(stdin_exports, {
-  runStatus: () => runStatus,
+  isRunOpen: () => isRunOpen,
+  pollRun: () => pollRun,
   stopStartedRun: () => stopStartedRun
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_abort = require("../server/abort.cjs");
+var import_errors = require("../server/errors.cjs");
+var import_exchange = require("../server/exchange.cjs");
 var import_stop = require("../server/stop.cjs");
 var import_vector = require("../vector.cjs");
 const kStopDelaysMs = [0, 250, 500, 1e3, 2e3];
-async function runStatus(nodes, channel, { signal, retryMs } = {}) {
-  const path = `/events?${new URLSearchParams({ channel, last: "1", names: "true", identities: "true" })}`;
-  const open = await nodes.request(`${path}&growing=true`, { signal }, { retryMs });
-  if (open.status !== 204) {
-    const event = open.body.events?.at(-1);
-    return { state: "open", newest: event?.channels?.length ? (0, import_vector.parseVector)(event.identity ?? "") : void 0 };
-  }
-  const { body } = await nodes.request(path, { signal }, { retryMs });
-  return { state: body.events?.at(-1)?.ended ? "ended" : "unknown" };
+async function isRunOpen(nodes, channel, { signal, retryMs }) {
+  const query = new URLSearchParams({ channel, last: "0", growing: "true" });
+  return (await nodes.request(`/events?${query}`, { signal }, { retryMs })).status !== 204;
+}
+async function pollRun(nodes, channel, { lastId = "", waitMs = 0, signal, retryMs }) {
+  const query = new URLSearchParams({ channel, names: "true", identities: "true", wait: `${waitMs}ms` });
+  if (lastId) query.set("last_event_id", lastId);
+  const options = { retryMs, silenceMs: waitMs + import_exchange.kLongSilenceMs, check: checkPoll };
+  const { body } = await nodes.request(`/events?${query}`, { signal }, options);
+  const { events = [], last_event_id: position = lastId, current } = body;
+  return {
+    events: events.map(eventOf),
+    lastId: position,
+    node: position.split("-")[1] ?? "",
+    isCurrent: current !== void 0
+  };
+}
+function checkPoll({ status, body }) {
+  if (status === 204 || Array.isArray(body.events)) return;
+  throw new import_errors.Unavailable(`the response has status ${status}, but is incomplete or not from a node`, status);
+}
+function eventOf({ channels, identity, ...event }) {
+  return { ...event, channel: channels?.[0], identity: identity ? (0, import_vector.parseVector)(identity) : void 0 };
+}
+async function hasEnded(nodes, channel) {
+  const { body } = await nodes.request(`/events?${new URLSearchParams({ channel, last: "1", names: "true" })}`, {});
+  return Boolean(body.events?.at(-1)?.ended);
 }
 async function stopStartedRun(nodes, channel) {
   for (const delayMs of kStopDelaysMs) {
     await (0, import_abort.sleep)(delayMs);
     if (await (0, import_stop.stopRun)(nodes, channel)) return true;
-    if ((await runStatus(nodes, channel)).state === "ended") return false;
+    if (await hasEnded(nodes, channel)) return false;
     nodes.leave(nodes.current);
   }
   return false;
 }
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
-  runStatus,
+  isRunOpen,
+  pollRun,
   stopStartedRun
 });

@@ -25,7 +25,7 @@ __export(stdin_exports, {
 module.exports = __toCommonJS(stdin_exports);
 const encoder = new TextEncoder();
 const contentTypes = { text: "text/plain", json: "application/x-ndjson", events: "text/event-stream" };
-async function* bytesOf(source, format, signal) {
+async function* bytesOf(source, format, signal, convert = (chunk) => chunk) {
   const chunks = iteratorOf(source);
   const { controller } = (
     /** @type {{ controller?: AbortController }} */
@@ -40,7 +40,7 @@ async function* bytesOf(source, format, signal) {
   signal.addEventListener("abort", close);
   let half = "";
   for (let next = await chunks.next(); !next.done && !signal.aborted; next = await chunks.next()) {
-    const chunk = await next.value;
+    const chunk = convert(await next.value);
     if (isBytes(chunk)) {
       yield new Uint8Array(chunk);
       continue;

@@ -58,6 +58,12 @@ class Stopped extends ClusterError {
 }
 class Lost extends ClusterError {
   name = "Lost";
+  /**
+   * In `resumableFetch`, the class of the error that the backend's source has thrown, such as `RateLimitError`. `status`
+   * is then the HTTP status of that error, or 0 if it has none.
+   * @type {string | undefined}
+   */
+  errorType;
 }
 class BatchFailed extends ClusterError {
   name = "BatchFailed";

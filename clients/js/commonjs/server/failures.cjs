@@ -23,8 +23,10 @@ __export(stdin_exports, {
   isMisconfigured: () => isMisconfigured,
   isTimeout: () => isTimeout,
   mayHaveConnected: () => mayHaveConnected,
+  publishUrlMistake: () => publishUrlMistake,
   redact: () => redact,
-  unreachable: () => unreachable
+  unreachable: () => unreachable,
+  withUrlAdvice: () => withUrlAdvice
 });
 module.exports = __toCommonJS(stdin_exports);
 var import_errors = require("./errors.cjs");
@@ -43,6 +45,15 @@ function explainForeignResponse(status) {
   const found = `got status ${status} with a body that is not from a node`;
   if (status === 413) return `${found}; raise the proxy's body limit, such as client_max_body_size in nginx`;
   return status >= 500 ? `${found}; check that the proxy can reach the nodes` : `${found}; check the URL`;
+}
+function publishUrlMistake(url) {
+  if (!new URL(url).pathname.endsWith("/publish")) return void 0;
+  return `nodes: expected a node's base URL, got ${url}; remove /publish, because the client adds it`;
+}
+function withUrlAdvice(url, error) {
+  if (!(error instanceof import_errors.Refused) || ![404, 405, 415].includes(error.status)) return error;
+  const mistake = publishUrlMistake(url);
+  return mistake ? new import_errors.Refused(`${mistake} (${error.detail})`, error.status, error.code) : error;
 }
 function unreachable(url, cause) {
   if (cause instanceof import_errors.ClusterError) return cause;
@@ -63,6 +74,8 @@ const causeOf = ({ cause }) => cause?.cause ?? cause;
   isMisconfigured,
   isTimeout,
   mayHaveConnected,
+  publishUrlMistake,
   redact,
-  unreachable
+  unreachable,
+  withUrlAdvice
 });

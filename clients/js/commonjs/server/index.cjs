@@ -27,6 +27,7 @@ var import_arguments = require("./arguments.cjs");
 var import_batch = require("./batch.cjs");
 var import_changes = require("./changes.cjs");
 var import_errors = require("./errors.cjs");
+var import_failures = require("./failures.cjs");
 var import_nodes = require("./nodes.cjs");
 var import_reader = require("./reader.cjs");
 var import_respond = require("./respond.cjs");
@@ -61,6 +62,8 @@ class Client {
       onRetry: onRetry && ((retry) => void notify(onRetry, retry))
     });
     this.#changes = new import_changes.Changes(this.#nodes, waitForPeers ?? true);
+    const mistake = (0, import_failures.publishUrlMistake)(this.#nodes.current);
+    if (mistake) (0, import_arguments.warnOnce)(mistake);
   }
   /** Vue does not wrap objects with their own tag in a reactive proxy, through which private fields are unreachable. */
   get [Symbol.toStringTag]() {
@@ -173,12 +176,13 @@ class Client {
   }
   /**
    * Hands over the event stream that a route would have returned, for a page that uses `resumableFetch`. The stream is
-   * written to a new channel in the background. If it fails, the run ends as `lost`.
+   * written to a new channel in the background. If it fails or has no events, the run ends as `lost`.
    * @param {string} prefix The beginning of the channel's name, such as `runs/ann/`. A random ID is appended.
    * @param {RespondSource} source The event stream, or a function that returns it. A function is called only after a
    *   node has opened the run.
-   * @param {RespondOptions} [options] Set `waitUntil` on a serverless platform.
-   * @returns {Promise<Response>} The response for your route to return. It has status 202, and names the channel.
+   * @param {RespondOptions} [options] Set `sendTo` in Express, and `waitUntil` on a serverless platform.
+   * @returns {Promise<RunReply>} The response for your route to return, with status 202. If `source` is a `Response`
+   *   with an error status, no run begins, and the result has that status and its `Retry-After`.
    * @throws `Unavailable` if no node opens the run within `retryTimeout`.
    * @throws `Refused` or `Denied` if a node rejects the run.
    * @example

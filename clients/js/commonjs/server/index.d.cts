@@ -99,12 +99,13 @@ export class Client {
     write(channel: string, source: Source, options?: WriteOptions, ...args: any[]): Promise<Written>;
     /**
      * Hands over the event stream that a route would have returned, for a page that uses `resumableFetch`. The stream is
-     * written to a new channel in the background. If it fails, the run ends as `lost`.
+     * written to a new channel in the background. If it fails or has no events, the run ends as `lost`.
      * @param {string} prefix The beginning of the channel's name, such as `runs/ann/`. A random ID is appended.
      * @param {RespondSource} source The event stream, or a function that returns it. A function is called only after a
      *   node has opened the run.
-     * @param {RespondOptions} [options] Set `waitUntil` on a serverless platform.
-     * @returns {Promise<Response>} The response for your route to return. It has status 202, and names the channel.
+     * @param {RespondOptions} [options] Set `sendTo` in Express, and `waitUntil` on a serverless platform.
+     * @returns {Promise<RunReply>} The response for your route to return, with status 202. If `source` is a `Response`
+     *   with an error status, no run begins, and the result has that status and its `Retry-After`.
      * @throws `Unavailable` if no node opens the run within `retryTimeout`.
      * @throws `Refused` or `Denied` if a node rejects the run.
      * @example
@@ -113,7 +114,7 @@ export class Client {
      * }
      * const response = await events.respond('runs/ann/', agentEvents);
      */
-    respond(prefix: string, source: RespondSource, options?: RespondOptions, ...args: any[]): Promise<Response>;
+    respond(prefix: string, source: RespondSource, options?: RespondOptions, ...args: any[]): Promise<RunReply>;
     /**
      * Stops the channel's run. Its `write` call throws `Stopped`, and subscribers see the outcome `stopped`.
      * @param {string} channel The channel's name.
@@ -387,7 +388,7 @@ export interface WriteOptions {
     window?: number | undefined;
     /**
      * Converts an error of the source into a message for subscribers.
-     * The error's own message is not sent, because it can contain secrets. Default: the error's type.
+     * The error's own message is not sent, because it can contain secrets. Default: its class and HTTP status.
      */
     explain?: ((error: any) => string) | undefined;
     /**
@@ -413,9 +414,48 @@ export interface Written {
     id: string;
 }
 /**
- * Server-Sent Events as a `Response`, as chunks of text or bytes, or as the objects that a model's SDK yields.
+ * Server-Sent Events as a `Response`, as chunks of text or bytes, or as the objects that a model's SDK yields. A plain
+ * object with a string `event`, `data`, and at most `id`, `retry` and `comment` besides, is an event of that name.
  */
 export type EventStream = Response | Pieces;
+/**
+ * The result of `Client.respond`.
+ */
+export type RunReply = Response & RunReference;
+/**
+ * What `Client.respond` adds to its `Response`.
+ */
+export interface RunReference {
+    /**
+     * The channel of the run, or an empty string if the source had already failed.
+     */
+    channel: string;
+}
+/**
+ * The part of Node.js's `ServerResponse` that the option `sendTo` uses.
+ */
+export interface NodeResponse {
+    /**
+     * The status to send.
+     */
+    statusCode: number;
+    /**
+     * It must be false.
+     */
+    headersSent: boolean;
+    /**
+     * Sets a header.
+     */
+    setHeader: (name: string, value: string) => unknown;
+    /**
+     * Adds a value to a header.
+     */
+    appendHeader: (name: string, value: string) => unknown;
+    /**
+     * Sends the response.
+     */
+    end: (body: string) => unknown;
+}
 /**
  * The source of `Client.respond`. A function receives a signal that is aborted when the run is stopped or lost.
  */
@@ -425,13 +465,22 @@ export type RespondSource = EventStream | PromiseLike<EventStream> | ((signal: A
  */
 export interface RespondOptions {
     /**
+     * The `res` of an Express or Node.js route. The reply is sent to it.
+     */
+    sendTo?: NodeResponse | undefined;
+    /**
+     * A larger event is split, and `resumableFetch` joins it. Set it if the nodes'
+     * `limits.body` is below its default. Default: 1044480.
+     */
+    maxEventBytes?: number | undefined;
+    /**
      * Receives a promise that resolves when the run has ended,
      * with any outcome. Pass the function that keeps your process running, such as `after` in Next.js.
      */
     waitUntil?: ((finished: Promise<unknown>) => void) | undefined;
     /**
-     * Called if the source or the upload fails after the
-     * run was opened. A stop is not a failure. Default: logs with `console.error`.
+     * Called if the source fails, or if the upload fails
+     * after the run was opened. A stop is not a failure. Default: logs with `console.error`.
      */
     onError?: ((error: unknown, channel: string) => unknown) | undefined;
     /**
@@ -449,7 +498,7 @@ export interface RespondOptions {
     window?: number | undefined;
     /**
      * Converts an error of the source into a message for the page.
-     * Default: the error's type.
+     * Default: its class and HTTP status.
      */
     explain?: ((error: any) => string) | undefined;
     /**

@@ -54,7 +54,7 @@ function readEvents(nodes, channels, options) {
   }
   return events;
 }
-async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs, withOrigin, signal }) {
+async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs, withOrigin, onChunk, signal }) {
   const query = queryOf(channels, match);
   const only = channels.length === 1 && !match ? channels[0] : void 0;
   if (only === void 0 || withOrigin) query.set("names", "true");
@@ -71,6 +71,7 @@ async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs
       retries.reset();
       retries.retryMs = Infinity;
       for (let text; (text = await exchange.read()) !== void 0; ) {
+        onChunk?.(text, connection);
         for (const { identity, ...event } of parse(parser, text, withOrigin ? void 0 : only)) {
           yield withOrigin ? { ...event, identity, connection } : event;
           if (signal.aborted || event.ended && only !== void 0) return;

@@ -26,13 +26,21 @@ var import_protocol = require("../fetch/protocol.cjs");
 var import_arguments = require("./arguments.cjs");
 var import_errors = require("./errors.cjs");
 var import_nodes = require("./nodes.cjs");
+var import_route_encoder = require("./route_encoder.cjs");
+var import_route_reply = require("./route_reply.cjs");
+var import_source_errors = require("./source_errors.cjs");
 var import_writer = require("./writer.cjs");
-async function respond(nodes, prefix, source, { waitUntil, onError = logFailure, ...options }) {
-  if (typeof prefix !== "string")
-    throw new TypeError(`prefix: expected a string such as "runs/ann/", got ${(0, import_arguments.typeOf)(prefix)}`);
-  if (!source) throw new TypeError(`source: expected an event stream or a function, got ${(0, import_arguments.typeOf)(source)}`);
+async function respond(nodes, prefix, source, { sendTo, waitUntil, onError = logFailure, ...options }) {
+  checkArguments(prefix, source, sendTo);
   const channel = prefix + (0, import_nodes.randomId)();
-  const writer = new import_writer.Writer(nodes, channel, { ...options, format: "events" });
+  const writer = new import_writer.Writer(nodes, channel, { ...options, format: "events" }, new import_route_encoder.RouteEncoder(options.maxEventBytes));
+  const response = isResponse(source) ? source : void 0;
+  if (response && (0, import_source_errors.isErrorStatus)(response.status)) {
+    const error = rejectResponse(response);
+    const reported = (async () => onError(error, channel))().catch((thrown) => logFailure(thrown, channel));
+    waitUntil?.(reported);
+    return (0, import_route_reply.errorReply)(await (0, import_source_errors.detailOf)(error, options.explain), response, sendTo);
+  }
   let onFinished = () => {
   };
   waitUntil?.(new Promise((resolve) => onFinished = () => resolve(void 0)));
@@ -45,18 +53,31 @@ async function respond(nodes, prefix, source, { waitUntil, onError = logFailure,
     };
     void writer.write(typeof source === "function" ? (signal) => chunksOf(source(signal)) : chunksOf(source), onOpen).catch(onFailure).catch((error) => logFailure(error, channel)).finally(onFinished);
   });
-  const headers = { "content-type": import_protocol.kRunType, "cache-control": "no-store" };
-  return new Response(JSON.stringify({ channel }), { status: 202, headers });
+  return (0, import_route_reply.runReply)(channel, response, sendTo);
+}
+function checkArguments(prefix, source, sendTo) {
+  if (typeof prefix !== "string")
+    throw new TypeError(`prefix: expected a string such as "runs/ann/", got ${(0, import_arguments.typeOf)(prefix)}`);
+  if (!source) throw new TypeError(`source: expected an event stream or a function, got ${(0, import_arguments.typeOf)(source)}`);
+  if (source.writeHead)
+    throw new TypeError("source: expected an event stream, got a Node.js response; pass that as the option sendTo");
+  if (sendTo && !sendTo.setHeader) throw new TypeError(`sendTo: expected a Node.js response, got ${(0, import_arguments.typeOf)(sendTo)}`);
+  if (sendTo?.headersSent)
+    throw new TypeError("sendTo: the response has already begun; remove its writeHead, flushHeaders and write calls");
 }
 async function chunksOf(pending) {
   const stream = await pending;
   if (!isResponse(stream)) return stream;
   const type = (0, import_protocol.mediaTypeOf)(stream) ?? import_protocol.kStreamType;
   if (stream.ok && stream.body && type === import_protocol.kStreamType) return stream.body;
-  void stream.body?.cancel?.().catch(() => {
+  throw rejectResponse(stream);
+}
+function rejectResponse(response) {
+  void response.body?.cancel?.().catch(() => {
   });
-  const found = type === import_protocol.kStreamType ? `status ${stream.status}` : `status ${stream.status} and ${type}`;
-  throw new Error(`source: expected a response with status 200 and ${import_protocol.kStreamType}, got ${found}`);
+  if ((0, import_source_errors.isErrorStatus)(response.status)) return new import_source_errors.ResponseError(response.status);
+  const found = `status ${response.status} and ${response.body ? (0, import_protocol.mediaTypeOf)(response) : "no body"}`;
+  return new import_source_errors.InvalidSource(`source: expected a response with status 200 and ${import_protocol.kStreamType}, got ${found}`);
 }
 const isResponse = (value) => typeof value?.ok === "boolean" && typeof value.headers?.get === "function";
 function logFailure(error, channel) {

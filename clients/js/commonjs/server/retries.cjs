@@ -64,7 +64,7 @@ class Retries {
    * @param {Headers} [headers] Of the response, if there was one.
    */
   async after(node, error, headers) {
-    if (!(error instanceof import_errors.Unavailable)) throw error;
+    if (!(error instanceof import_errors.Unavailable)) throw (0, import_failures.withUrlAdvice)(node, error);
     const now = performance.now();
     this.#notBefore.set(node, now + 1e3 * (Number(headers?.get("retry-after")) || 0));
     const isLimited = error.status === 429;

@@ -28,6 +28,7 @@ var import_backlog = require("./backlog.cjs");
 var import_chunks = require("./chunks.cjs");
 var import_errors = require("./errors.cjs");
 var import_nodes = require("./nodes.cjs");
+var import_source_errors = require("./source_errors.cjs");
 var import_upload = require("./upload.cjs");
 const kDefaultWindowMs = 500;
 const kDefaultWriterTimeoutMs = 1e4;
@@ -35,6 +36,7 @@ const kMaxBusyMs = 50;
 class Writer {
   #nodes;
   #config;
+  #encoder;
   #backlog = new import_backlog.Backlog();
   /** Aborted when the source's chunks are no longer needed. */
   #cancelled = new AbortController();
@@ -44,19 +46,21 @@ class Writer {
    * @param {Nodes} nodes
    * @param {string} channel
    * @param {WriteOptions & { retryMs?: number }} options
+   * @param {RouteEncoder} [encoder] Replaces the encoding that `format` selects.
    */
-  constructor(nodes, channel, { format = "text", run = (0, import_nodes.randomId)(), explain, retryMs, ...options }) {
+  constructor(nodes, channel, { format = "text", run = (0, import_nodes.randomId)(), explain, retryMs, ...options }, encoder) {
     if (!Object.hasOwn(import_chunks.contentTypes, format))
       throw new TypeError(`format: expected text, json or events, got ${format}`);
     if (!/^[\w.:-]{1,64}$/.test(run))
       throw new TypeError("run: expected 1 to 64 letters, digits, and characters of -_.:");
     this.#nodes = nodes;
+    this.#encoder = encoder;
     this.#config = {
       channel,
       format,
       run,
       retryMs,
-      explain: explain ?? explainByType,
+      explain,
       contentType: import_chunks.contentTypes[format],
       hasLines: format !== "text",
       replaces: Boolean(options.new),
@@ -105,7 +109,7 @@ class Writer {
     try {
       const chunks = await (typeof source === "function" ? source(signal) : source);
       let yieldedAt = performance.now();
-      for await (const bytes of (0, import_chunks.bytesOf)(chunks, this.#config.format, signal)) {
+      for await (const bytes of this.#encoder?.bytesOf(chunks, signal) ?? (0, import_chunks.bytesOf)(chunks, this.#config.format, signal)) {
         this.#backlog.append(bytes);
         while (this.#backlog.isFull && !signal.aborted) await this.#backlog.changed();
         if (performance.now() - yieldedAt < kMaxBusyMs) continue;
@@ -119,18 +123,17 @@ class Writer {
   }
   /**
    * If this request fails, the nodes end the run after the writer timeout.
-   * @param {(error: any) => string} explain
+   * @param {WriteOptions['explain']} explain
    * @param {unknown} error
    */
   async #endAsLost(explain, error) {
     const { channel, run, retryMs } = this.#config;
-    const detail = await Promise.resolve(error).then(explain).catch(() => explainByType(error));
-    const path = (0, import_nodes.publishPath)(channel, { end: "lost", run, detail: `${detail}`.slice(0, 512) });
+    const detail = await (0, import_source_errors.detailOf)(error, explain);
+    const path = (0, import_nodes.publishPath)(channel, { end: "lost", run, detail: detail.slice(0, 512) });
     await this.#nodes.request(path, { method: "POST" }, { retryMs }).catch(() => {
     });
   }
 }
-const explainByType = (error) => `the source has failed: ${error?.name ?? "Error"}`;
 const explainRejection = ({ detail }) => detail.split(", got ")[0];
 const explainFiltered = () => "a filter has rejected an event";
 const isFiltered = (error) => error instanceof import_errors.Refused && error.code === "event-rejected";

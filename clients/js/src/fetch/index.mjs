@@ -2,9 +2,10 @@ import { PageNodes } from '../ai/page_nodes.mjs';
 import { parseJson } from '../refusal.mjs';
 import { linkedController } from '../server/abort.mjs';
 import { checkOptions, millisecondsOf, typeOf } from '../server/arguments.mjs';
-import { kRunType, kStreamType, mediaTypeOf } from './protocol.mjs';
+import { blockOf, kRunType, kStreamType, mediaTypeOf } from './protocol.mjs';
 import { RunReader } from './run_reader.mjs';
 import { stopStartedRun } from './run_status.mjs';
+import { joinEvents } from './split_events.mjs';
 
 const kDefaultRetryMs = 300_000;
 
@@ -89,14 +90,14 @@ function responseOf(body, replyHeaders) {
  */
 function streamOf(nodes, channel, retryMs, signal) {
   const reading = linkedController(signal);
-  const blocks = new RunReader(nodes, channel, { retryMs, signal: reading.signal }).blocks();
+  const events = joinEvents(new RunReader(nodes, channel, { retryMs, signal: reading.signal }).events(), channel);
   const encoder = new TextEncoder();
 
   /** @param {ReadableStreamDefaultController<Uint8Array>} body */
   async function pull(body) {
     try {
-      const { done, value } = await blocks.next();
-      if (!done) return body.enqueue(encoder.encode(value));
+      const { done, value } = await events.next();
+      if (!done) return body.enqueue(encoder.encode(blockOf(value)));
       body.close();
     } catch (error) {
       body.error(error);

@@ -1,17 +1,15 @@
 import { parseJson } from '../refusal.mjs';
-import { linkedController, sleep } from '../server/abort.mjs';
-import { Lost, Stopped, Unavailable } from '../server/errors.mjs';
-import { readEvents } from '../server/reader.mjs';
+import { sleep } from '../server/abort.mjs';
+import { Lost, Stopped } from '../server/errors.mjs';
+import { parseDetail } from '../server/source_errors.mjs';
 import { covers, raise } from '../vector.mjs';
-import { runStatus } from './run_status.mjs';
+import { RunFeed, isOfRun } from './run_feed.mjs';
 /** @import { Nodes } from '../server/nodes.mjs' */
 /** @import { ReadEvent } from '../server/reader.mjs' */
 /** @import { Vector } from '../vector.mjs' */
 
 /** The delay before each further pass. The list starts over whenever a pass delivers a new event. */
 const kPassDelaysMs = [0, 500, 1000, 2000];
-/** How long a stream may deliver no event before the run's status is checked. */
-const kIdleMs = 3000;
 /** How many of the further passes begin at a recent position. The others begin with the run's first event. */
 const kPassesBeforeRestart = 3;
 /** The distance between checkpoints. It is several seconds of a model's output, and more than a peer usually lacks. */
@@ -28,7 +26,7 @@ const kCheckpointEvents = 256;
 const kBeginning = { count: 0, checksum: 0, seen: {} };
 
 /**
- * Yields each event of one run once and in order, as an SSE block, or throws.
+ * Yields each event of one run once and in order, or throws.
  *
  * A *pass* reads the run from one position, and resumes when its connection breaks. If there is any doubt that the
  * stream continues exactly where it was, a new pass begins further back, and skips the events that were already
@@ -56,7 +54,7 @@ export class RunReader {
     this.#signal = signal;
   }
 
-  async *blocks() {
+  async *events() {
     // The first connection gives up sooner, because its failure usually means a wrong URL or CORS setting.
     let connectMs = Math.min(this.#retryMs, this.#nodes.retryTimeoutMs);
     let start = kBeginning;
@@ -66,26 +64,18 @@ export class RunReader {
       if (!error) return;
       if (this.#failures === kPassDelaysMs.length) throw error;
       if (this.#failures > 0) this.#nodes.leave(this.#nodes.current);
-      start = this.#startAfter(error);
+      // A long run is slow to read again and may have lost its beginning, so go back no further than necessary.
+      start = this.#failures < kPassesBeforeRestart ? this.#checkpoints.older : kBeginning;
       await sleep(kPassDelaysMs[this.#failures++], this.#signal);
       connectMs = this.#retryMs;
     }
   }
 
   /**
-   * Goes back no further than necessary, because a long run is slow to read again, and may have lost its beginning.
-   * @param {Error} error `Unavailable` if the stream has only stalled.
-   */
-  #startAfter(error) {
-    if (this.#failures >= kPassesBeforeRestart) return kBeginning;
-    return error instanceof Unavailable ? this.#delivered : this.#checkpoints.older;
-  }
-
-  /**
    * Returns nothing if the run is complete, and an error if another pass may succeed. It throws permanent errors.
    * @param {Position} start
    * @param {number} connectMs
-   * @returns {AsyncGenerator<string, Error | undefined, void>}
+   * @returns {AsyncGenerator<ReadEvent, Error | undefined, void>}
    */
   async *#pass(start, connectMs) {
     let { count, checksum } = start;
@@ -93,13 +83,12 @@ export class RunReader {
     for await (const event of this.#consecutiveEvents(start, seen, connectMs)) {
       if (event instanceof Error) return event;
       if (event.ended) return count < this.#delivered.count ? this.#replaced() : undefined;
-      const block = blockOf(event);
       count += 1;
-      checksum = extendChecksum(checksum, block);
+      checksum = extendChecksum(checksum, `${event.event}\n${event.data}\r`);
       if (count === this.#delivered.count && checksum !== this.#delivered.checksum) return this.#replaced();
       if (count <= this.#delivered.count) continue;
       this.#advance({ count, checksum, seen: { ...seen }, id: event.id, identity: event.identity });
-      yield block;
+      yield event;
     }
     return this.#lost('some of its events have expired or are missing; load the saved response instead');
   }
@@ -117,82 +106,36 @@ export class RunReader {
   }
 
   /**
-   * Yields the run's events for as long as they are certain to be consecutive, or an error if the stream has stalled.
+   * Yields the run's events for as long as they are certain to be consecutive, or an error if the run is unknown.
    * @param {Position} start
    * @param {Vector} seen It is extended with each event.
-   * @param {number} retryMs
+   * @param {number} connectMs
    */
-  async *#consecutiveEvents(start, seen, retryMs) {
-    const options = { lastEventId: start.id, withOrigin: true, retryMs, signal: this.#signal };
-    const events = readEvents(this.#nodes, [this.#channel], options);
+  async *#consecutiveEvents(start, seen, connectMs) {
+    const options = { lastId: start.id, seen, connectMs, retryMs: this.#retryMs, signal: this.#signal };
     /** @type {Origin | undefined} */
     let previous = start === kBeginning ? undefined : start;
     let hasGap = false;
-    try {
-      for (let event; (event = await this.#nextUnlessStalled(events, seen));) {
-        if (event instanceof Error) return void (yield event);
-        if (event.ended && event.ended !== 'done') throw this.#errorForEnd(event);
-        // The event after a gap is still read, because it may report that the run was stopped.
-        hasGap ||= event.event === 'gap';
-        const isOfRun = event.ended || (event.channel && event.identity);
-        if (!isOfRun) continue;
-        if (hasGap) return;
-        if (event.identity && covers(seen, event.identity)) continue;
-        if (previous && mayRepeatBytes(previous, event)) return;
-        raise(seen, event.identity ?? {});
-        previous = event;
-        yield event;
-      }
-    } finally {
-      await events.return();
+    for await (const event of new RunFeed(this.#nodes, this.#channel, options).events()) {
+      if (event.ended && event.ended !== 'done') throw this.#errorForEnd(event);
+      // The event after a gap is still read, because it may report that the run was stopped.
+      hasGap ||= event.event === 'gap';
+      if (!isOfRun(event)) continue;
+      if (hasGap) return;
+      if (event.identity && covers(seen, event.identity)) continue;
+      if (previous && mayRepeatBytes(previous, event)) return;
+      raise(seen, event.identity ?? {});
+      previous = event;
+      yield event;
     }
-  }
-
-  /**
-   * @param {AsyncGenerator<ReadEvent, void, void>} events
-   * @param {Vector} seen
-   */
-  async #nextUnlessStalled(events, seen) {
-    /** @type {AbortController | undefined} */
-    let watch;
-    let timer;
-    /** @type {Promise<Error | undefined>} */
-    const stalled = new Promise((resolve) => {
-      timer = setTimeout(() => {
-        watch = linkedController(this.#signal);
-        resolve(this.#detectStall(seen, watch.signal));
-      }, kIdleMs);
-    });
-    try {
-      return await Promise.race([events.next().then(({ value }) => value || undefined), stalled]);
-    } finally {
-      clearTimeout(timer);
-      watch?.abort();
-    }
-  }
-
-  /**
-   * Polls for as long as the model is merely silent. A stream alone cannot tell that from an unknown run, and takes two
-   * heartbeats to detect a dead connection.
-   * @param {Vector} seen
-   * @param {AbortSignal} signal
-   */
-  async #detectStall(seen, signal) {
-    while (!signal.aborted) {
-      const { state, newest = {} } = await runStatus(this.#nodes, this.#channel, { signal, retryMs: this.#retryMs });
-      if (state === 'unknown') return this.#lost('the cluster has no such run; it may have expired or been deleted');
-      const isBehind = state === 'ended' || !covers(seen, newest);
-      // A stream that is behind may be reconnecting, or receiving a large event, so each pass waits longer for it.
-      await sleep(isBehind ? kIdleMs * 2 ** this.#failures : kIdleMs, signal);
-      if (!isBehind) continue;
-      return new Unavailable(`${this.#channel}: the run's events do not arrive; check that no proxy buffers them`);
-    }
+    yield this.#lost('the cluster has no such run; it may have expired or been deleted');
   }
 
   /** @param {ReadEvent} end */
   #errorForEnd({ ended, data }) {
     if (ended === 'stopped') return new Stopped(`${this.#channel}: the response was stopped`);
-    return this.#lost(parseJson(data)?.detail ?? 'the backend has stopped writing it');
+    const detail = parseJson(data)?.detail ?? 'the backend has stopped writing it';
+    return Object.assign(this.#lost(detail), parseDetail(detail));
   }
 
   #replaced() {
@@ -217,14 +160,6 @@ function mayRepeatBytes(previous, next) {
 
 /** @param {Origin} origin */
 const epochOf = ({ identity = {} }) => Object.keys(identity)[0];
-
-/**
- * The block has no `id:` line. TanStack AI would conclude that the backend can resume, and call it again after an error.
- * @param {ReadEvent} event
- */
-function blockOf({ event, data }) {
-  return `${event === 'message' ? '' : `event: ${event}\n`}data: ${data.replaceAll('\n', '\ndata: ')}\n\n`;
-}
 
 /**
  * One step of FNV-1a for each character.

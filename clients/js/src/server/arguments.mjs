@@ -14,7 +14,11 @@ const kSignatures = {
   remove: [['channel'], ['key', kRetry], []],
   values: [['channels'], ['match', kRetry], []],
   write: [['channel', 'source'], ['format', 'new', 'run', 'ttl', 'writerTimeout', 'window', 'explain', kRetry], []],
-  respond: [['prefix', 'source'], ['waitUntil', 'onError', 'ttl', 'writerTimeout', 'window', 'explain', kRetry], []],
+  respond: [
+    ['prefix', 'source'],
+    ['sendTo', 'waitUntil', 'onError', 'maxEventBytes', 'ttl', 'writerTimeout', 'window', 'explain', kRetry],
+    [],
+  ],
   stop: [['channel'], ['run', kRetry], []],
   subscribe: [['channels'], ['match', 'lastEventId', 'last', 'signal', kRetry], []],
   resumableFetch: [[], ['node', 'token', 'withCredentials', 'onrun', kRetry, 'fetch'], []],

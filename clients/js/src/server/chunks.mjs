@@ -10,8 +10,9 @@ export const contentTypes = { text: 'text/plain', json: 'application/x-ndjson', 
  * @param {Pieces} source
  * @param {Format} format
  * @param {AbortSignal} signal
+ * @param {(chunk: unknown) => any} [convert] Replaces each chunk before it is encoded.
  */
-export async function* bytesOf(source, format, signal) {
+export async function* bytesOf(source, format, signal, convert = (chunk) => chunk) {
   const chunks = iteratorOf(source);
   // The streams of OpenAI's and Anthropic's SDKs have a controller. They end without an error when it is aborted.
   const { controller } = /** @type {{ controller?: AbortController }} */ (source);
@@ -23,7 +24,7 @@ export async function* bytesOf(source, format, signal) {
   signal.addEventListener('abort', close);
   let half = ''; // A model may split a surrogate pair between two chunks.
   for (let next = await chunks.next(); !next.done && !signal.aborted; next = await chunks.next()) {
-    const chunk = await next.value;
+    const chunk = convert(await next.value);
     if (isBytes(chunk)) {
       yield new Uint8Array(chunk);
       continue;

@@ -31,6 +31,27 @@ function explainForeignResponse(status) {
 }
 
 /**
+ * Describes the mistake if a node's URL is that of its publish route. Such a URL is not rejected in advance, because a
+ * proxy may serve the whole API under that path.
+ * @param {string} url
+ */
+export function publishUrlMistake(url) {
+  if (!new URL(url).pathname.endsWith('/publish')) return undefined;
+  return `nodes: expected a node's base URL, got ${url}; remove /publish, because the client adds it`;
+}
+
+/**
+ * Adds that mistake to a rejection that it can have caused.
+ * @param {string} url
+ * @param {unknown} error
+ */
+export function withUrlAdvice(url, error) {
+  if (!(error instanceof Refused) || ![404, 405, 415].includes(error.status)) return error;
+  const mistake = publishUrlMistake(url);
+  return mistake ? new Refused(`${mistake} (${error.detail})`, error.status, error.code) : error;
+}
+
+/**
  * The error for a request that received no complete response.
  * @param {string} url
  * @param {any} cause

@@ -2,6 +2,7 @@ import { checkChannels, checkEvents, checkOptions, millisecondsOf, warnOnce } fr
 import { publishBatch, publishOne } from './batch.mjs';
 import { Changes } from './changes.mjs';
 import { BatchFailed } from './errors.mjs';
+import { publishUrlMistake } from './failures.mjs';
 import { Nodes } from './nodes.mjs';
 import { readEvents } from './reader.mjs';
 import { respond } from './respond.mjs';
@@ -46,6 +47,9 @@ export class Client {
       onRetry: onRetry && ((retry) => void notify(onRetry, retry)),
     });
     this.#changes = new Changes(this.#nodes, waitForPeers ?? true);
+    // A node accepts a run at such a URL, but in the channel `publish/NAME`.
+    const mistake = publishUrlMistake(this.#nodes.current);
+    if (mistake) warnOnce(mistake);
   }
 
   /** Vue does not wrap objects with their own tag in a reactive proxy, through which private fields are unreachable. */
@@ -163,12 +167,13 @@ export class Client {
 
   /**
    * Hands over the event stream that a route would have returned, for a page that uses `resumableFetch`. The stream is
-   * written to a new channel in the background. If it fails, the run ends as `lost`.
+   * written to a new channel in the background. If it fails or has no events, the run ends as `lost`.
    * @param {string} prefix The beginning of the channel's name, such as `runs/ann/`. A random ID is appended.
    * @param {RespondSource} source The event stream, or a function that returns it. A function is called only after a
    *   node has opened the run.
-   * @param {RespondOptions} [options] Set `waitUntil` on a serverless platform.
-   * @returns {Promise<Response>} The response for your route to return. It has status 202, and names the channel.
+   * @param {RespondOptions} [options] Set `sendTo` in Express, and `waitUntil` on a serverless platform.
+   * @returns {Promise<RunReply>} The response for your route to return, with status 202. If `source` is a `Response`
+   *   with an error status, no run begins, and the result has that status and its `Retry-After`.
    * @throws `Unavailable` if no node opens the run within `retryTimeout`.
    * @throws `Refused` or `Denied` if a node rejects the run.
    * @example
@@ -369,7 +374,7 @@ async function notify(onRetry, retry) {
  * @property {number} [window] How many seconds each request keeps streaming chunks, at most a third of `writerTimeout`.
  *   Default: 0.5.
  * @property {(error: any) => string} [explain] Converts an error of the source into a message for subscribers.
- *   The error's own message is not sent, because it can contain secrets. Default: the error's type.
+ *   The error's own message is not sent, because it can contain secrets. Default: its class and HTTP status.
  * @property {number} [retryTimeout] How many seconds this call retries without progress. Default: the client's.
  */
 
@@ -382,8 +387,30 @@ async function notify(onRetry, retry) {
  */
 
 /**
- * Server-Sent Events as a `Response`, as chunks of text or bytes, or as the objects that a model's SDK yields.
+ * Server-Sent Events as a `Response`, as chunks of text or bytes, or as the objects that a model's SDK yields. A plain
+ * object with a string `event`, `data`, and at most `id`, `retry` and `comment` besides, is an event of that name.
  * @typedef {Response | Pieces} EventStream
+ */
+
+/**
+ * The result of `Client.respond`.
+ * @typedef {Response & RunReference} RunReply
+ */
+
+/**
+ * What `Client.respond` adds to its `Response`.
+ * @typedef {object} RunReference
+ * @property {string} channel The channel of the run, or an empty string if the source had already failed.
+ */
+
+/**
+ * The part of Node.js's `ServerResponse` that the option `sendTo` uses.
+ * @typedef {object} NodeResponse
+ * @property {number} statusCode The status to send.
+ * @property {boolean} headersSent It must be false.
+ * @property {(name: string, value: string) => unknown} setHeader Sets a header.
+ * @property {(name: string, value: string) => unknown} appendHeader Adds a value to a header.
+ * @property {(body: string) => unknown} end Sends the response.
  */
 
 /**
@@ -395,16 +422,19 @@ async function notify(onRetry, retry) {
 /**
  * The options of `Client.respond`.
  * @typedef {object} RespondOptions
+ * @property {NodeResponse} [sendTo] The `res` of an Express or Node.js route. The reply is sent to it.
+ * @property {number} [maxEventBytes] A larger event is split, and `resumableFetch` joins it. Set it if the nodes'
+ *   `limits.body` is below its default. Default: 1044480.
  * @property {(finished: Promise<unknown>) => void} [waitUntil] Receives a promise that resolves when the run has ended,
  *   with any outcome. Pass the function that keeps your process running, such as `after` in Next.js.
- * @property {(error: unknown, channel: string) => unknown} [onError] Called if the source or the upload fails after the
- *   run was opened. A stop is not a failure. Default: logs with `console.error`.
+ * @property {(error: unknown, channel: string) => unknown} [onError] Called if the source fails, or if the upload fails
+ *   after the run was opened. A stop is not a failure. Default: logs with `console.error`.
  * @property {number} [ttl] How many seconds nodes retain the run after it ends. Default: the channel's setting.
  * @property {number} [writerTimeout] How many seconds a disconnected writer has to reconnect before the run ends as
  *   `lost`. Default: 10.
  * @property {number} [window] How many seconds each request keeps streaming chunks. Default: 0.5.
  * @property {(error: any) => string} [explain] Converts an error of the source into a message for the page.
- *   Default: the error's type.
+ *   Default: its class and HTTP status.
  * @property {number} [retryTimeout] How many seconds this call retries without progress. Default: the client's.
  */
 

@@ -10,7 +10,11 @@ import { Retries } from './retries.mjs';
 /** These headers make a node treat the client as an `EventSource`, and send its position in terminated SSE blocks. */
 const kHeaders = { accept: 'text/event-stream', pragma: 'no-cache' };
 
-/** @typedef {Omit<SubscribeOptions, 'retryTimeout'> & { retryMs?: number, withOrigin?: boolean }} ReadOptions */
+/**
+ * `onChunk` receives the text of the streams as it arrives.
+ * @typedef {Omit<SubscribeOptions, 'retryTimeout'>
+ *   & { retryMs?: number, withOrigin?: boolean, onChunk?: (text: string, connection: number) => void }} ReadOptions
+ */
 
 /**
  * With the option `withOrigin`, an event also has its identity and the number of the connection that delivered it, and
@@ -53,7 +57,7 @@ export function readEvents(nodes, channels, options) {
  * @param {ReadOptions & { signal: AbortSignal }} options
  * @returns {AsyncGenerator<ReadEvent, void, void>}
  */
-async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs, withOrigin, signal }) {
+async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs, withOrigin, onChunk, signal }) {
   const query = queryOf(channels, match);
   const only = channels.length === 1 && !match ? channels[0] : undefined;
   if (only === undefined || withOrigin) query.set('names', 'true');
@@ -70,6 +74,7 @@ async function* readStreams(nodes, channels, { match, last, lastEventId, retryMs
       retries.reset();
       retries.retryMs = Infinity;
       for (let text; (text = await exchange.read()) !== undefined;) {
+        onChunk?.(text, connection);
         for (const { identity, ...event } of parse(parser, text, withOrigin ? undefined : only)) {
           yield withOrigin ? { ...event, identity, connection } : event;
           if (signal.aborted || (event.ended && only !== undefined)) return;

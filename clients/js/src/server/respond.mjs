@@ -1,7 +1,10 @@
-import { kRunType, kStreamType, mediaTypeOf } from '../fetch/protocol.mjs';
+import { kStreamType, mediaTypeOf } from '../fetch/protocol.mjs';
 import { typeOf } from './arguments.mjs';
 import { Stopped } from './errors.mjs';
 import { randomId } from './nodes.mjs';
+import { RouteEncoder } from './route_encoder.mjs';
+import { errorReply, runReply } from './route_reply.mjs';
+import { InvalidSource, ResponseError, detailOf, isErrorStatus } from './source_errors.mjs';
 import { Writer } from './writer.mjs';
 /** @import { EventStream, RespondOptions, RespondSource } from './index.mjs' */
 /** @import { Nodes } from './nodes.mjs' */
@@ -13,12 +16,17 @@ import { Writer } from './writer.mjs';
  * @param {RespondSource} source
  * @param {RespondOptions & { retryMs?: number }} options
  */
-export async function respond(nodes, prefix, source, { waitUntil, onError = logFailure, ...options }) {
-  if (typeof prefix !== 'string')
-    throw new TypeError(`prefix: expected a string such as "runs/ann/", got ${typeOf(prefix)}`);
-  if (!source) throw new TypeError(`source: expected an event stream or a function, got ${typeOf(source)}`);
+export async function respond(nodes, prefix, source, { sendTo, waitUntil, onError = logFailure, ...options }) {
+  checkArguments(prefix, source, sendTo);
   const channel = prefix + randomId();
-  const writer = new Writer(nodes, channel, { ...options, format: 'events' });
+  const writer = new Writer(nodes, channel, { ...options, format: 'events' }, new RouteEncoder(options.maxEventBytes));
+  const response = isResponse(source) ? source : undefined;
+  if (response && isErrorStatus(response.status)) {
+    const error = rejectResponse(response);
+    const reported = (async () => onError(error, channel))().catch((thrown) => logFailure(thrown, channel));
+    waitUntil?.(reported);
+    return errorReply(await detailOf(error, options.explain), response, sendTo);
+  }
 
   // `waitUntil` is called first, so that no model is started if it throws.
   let onFinished = () => {};
@@ -37,12 +45,27 @@ export async function respond(nodes, prefix, source, { waitUntil, onError = logF
       .catch((error) => logFailure(error, channel))
       .finally(onFinished);
   });
-  const headers = { 'content-type': kRunType, 'cache-control': 'no-store' };
-  return new Response(JSON.stringify({ channel }), { status: 202, headers });
+  return runReply(channel, response, sendTo);
 }
 
 /**
- * Unwraps a `Response`. The body of an error is never published, because it may contain secrets.
+ * @param {unknown} prefix
+ * @param {any} source
+ * @param {RespondOptions['sendTo']} sendTo
+ */
+function checkArguments(prefix, source, sendTo) {
+  if (typeof prefix !== 'string')
+    throw new TypeError(`prefix: expected a string such as "runs/ann/", got ${typeOf(prefix)}`);
+  if (!source) throw new TypeError(`source: expected an event stream or a function, got ${typeOf(source)}`);
+  if (source.writeHead)
+    throw new TypeError('source: expected an event stream, got a Node.js response; pass that as the option sendTo');
+  if (sendTo && !sendTo.setHeader) throw new TypeError(`sendTo: expected a Node.js response, got ${typeOf(sendTo)}`);
+  if (sendTo?.headersSent)
+    throw new TypeError('sendTo: the response has already begun; remove its writeHead, flushHeaders and write calls');
+}
+
+/**
+ * Unwraps a `Response`.
  * @param {EventStream | PromiseLike<EventStream>} pending
  */
 async function chunksOf(pending) {
@@ -50,9 +73,18 @@ async function chunksOf(pending) {
   if (!isResponse(stream)) return stream;
   const type = mediaTypeOf(stream) ?? kStreamType;
   if (stream.ok && stream.body && type === kStreamType) return stream.body;
-  void stream.body?.cancel?.().catch(() => {});
-  const found = type === kStreamType ? `status ${stream.status}` : `status ${stream.status} and ${type}`;
-  throw new Error(`source: expected a response with status 200 and ${kStreamType}, got ${found}`);
+  throw rejectResponse(stream);
+}
+
+/**
+ * Returns the error for a response that is not an event stream. Its body is discarded, because it may contain secrets.
+ * @param {Response} response
+ */
+function rejectResponse(response) {
+  void response.body?.cancel?.().catch(() => {});
+  if (isErrorStatus(response.status)) return new ResponseError(response.status);
+  const found = `status ${response.status} and ${response.body ? mediaTypeOf(response) : 'no body'}`;
+  return new InvalidSource(`source: expected a response with status 200 and ${kStreamType}, got ${found}`);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { sleep } from './abort.mjs';
 import { Unavailable } from './errors.mjs';
-import { isMisconfigured } from './failures.mjs';
+import { isMisconfigured, withUrlAdvice } from './failures.mjs';
 /** @import { Nodes } from './nodes.mjs' */
 
 const kFirstBackoffMs = 100;
@@ -51,7 +51,7 @@ export class Retries {
    * @param {Headers} [headers] Of the response, if there was one.
    */
   async after(node, error, headers) {
-    if (!(error instanceof Unavailable)) throw error;
+    if (!(error instanceof Unavailable)) throw withUrlAdvice(node, error);
     const now = performance.now();
     this.#notBefore.set(node, now + 1000 * (Number(headers?.get('retry-after')) || 0));
     // A node that applies a rate limit is healthy, so do not fail over.

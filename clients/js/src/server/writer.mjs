@@ -4,9 +4,11 @@ import { Backlog } from './backlog.mjs';
 import { bytesOf, contentTypes } from './chunks.mjs';
 import { Refused, Stopped } from './errors.mjs';
 import { publishPath, randomId } from './nodes.mjs';
+import { detailOf } from './source_errors.mjs';
 import { Upload } from './upload.mjs';
 /** @import { Source, WriteOptions, Written } from './index.mjs' */
 /** @import { Nodes } from './nodes.mjs' */
+/** @import { RouteEncoder } from './route_encoder.mjs' */
 
 const kDefaultWindowMs = 500;
 const kDefaultWriterTimeoutMs = 10_000;
@@ -20,6 +22,7 @@ const kMaxBusyMs = 50;
 export class Writer {
   #nodes;
   #config;
+  #encoder;
   #backlog = new Backlog();
   /** Aborted when the source's chunks are no longer needed. */
   #cancelled = new AbortController();
@@ -30,19 +33,21 @@ export class Writer {
    * @param {Nodes} nodes
    * @param {string} channel
    * @param {WriteOptions & { retryMs?: number }} options
+   * @param {RouteEncoder} [encoder] Replaces the encoding that `format` selects.
    */
-  constructor(nodes, channel, { format = 'text', run = randomId(), explain, retryMs, ...options }) {
+  constructor(nodes, channel, { format = 'text', run = randomId(), explain, retryMs, ...options }, encoder) {
     if (!Object.hasOwn(contentTypes, format))
       throw new TypeError(`format: expected text, json or events, got ${format}`);
     if (!/^[\w.:-]{1,64}$/.test(run))
       throw new TypeError('run: expected 1 to 64 letters, digits, and characters of -_.:');
     this.#nodes = nodes;
+    this.#encoder = encoder;
     this.#config = {
       channel,
       format,
       run,
       retryMs,
-      explain: explain ?? explainByType,
+      explain,
       contentType: contentTypes[format],
       hasLines: format !== 'text',
       replaces: Boolean(options.new),
@@ -96,7 +101,8 @@ export class Writer {
     try {
       const chunks = await (typeof source === 'function' ? source(signal) : source);
       let yieldedAt = performance.now();
-      for await (const bytes of bytesOf(chunks, this.#config.format, signal)) {
+      for await (const bytes of this.#encoder?.bytesOf(chunks, signal) ??
+        bytesOf(chunks, this.#config.format, signal)) {
         this.#backlog.append(bytes);
         while (this.#backlog.isFull && !signal.aborted) await this.#backlog.changed();
         if (performance.now() - yieldedAt < kMaxBusyMs) continue;
@@ -111,24 +117,16 @@ export class Writer {
 
   /**
    * If this request fails, the nodes end the run after the writer timeout.
-   * @param {(error: any) => string} explain
+   * @param {WriteOptions['explain']} explain
    * @param {unknown} error
    */
   async #endAsLost(explain, error) {
     const { channel, run, retryMs } = this.#config;
-    const detail = await Promise.resolve(error)
-      .then(explain)
-      .catch(() => explainByType(error));
-    const path = publishPath(channel, { end: 'lost', run, detail: `${detail}`.slice(0, 512) });
+    const detail = await detailOf(error, explain);
+    const path = publishPath(channel, { end: 'lost', run, detail: detail.slice(0, 512) });
     await this.#nodes.request(path, { method: 'POST' }, { retryMs }).catch(() => {});
   }
 }
-
-/**
- * Leaves out the error's message, which may contain secrets.
- * @param {any} error
- */
-const explainByType = (error) => `the source has failed: ${error?.name ?? 'Error'}`;
 
 /**
  * Leaves out the quoted part of the body, which may be a model's error message.

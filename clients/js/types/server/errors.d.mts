@@ -30,6 +30,12 @@ export class Stopped extends ClusterError {
 }
 /** The run has ended as `lost`, for example because its writer was disconnected for too long. */
 export class Lost extends ClusterError {
+    /**
+     * In `resumableFetch`, the class of the error that the backend's source has thrown, such as `RateLimitError`. `status`
+     * is then the HTTP status of that error, or 0 if it has none.
+     * @type {string | undefined}
+     */
+    errorType: string | undefined;
 }
 /** Some events of a batch failed. `detail`, `status` and `code` are those of the first failure. */
 export class BatchFailed extends ClusterError {
