@@ -24,6 +24,13 @@ class Address:
     def __str__(self) -> str:
         return self.url
 
+    @property
+    def mistake(self) -> str | None:
+        """Set for the URL of the publish route. It is accepted, as a proxy may serve the whole API under that path."""
+        if not self.path_prefix.endswith(b"/publish"):
+            return None
+        return f"nodes: expected a node's base URL, got {self.url}; remove /publish, because the client adds it"
+
 
 def parse_address(given: object) -> Address:
     """Raises `ValueError` or `TypeError` unless `given` is an HTTP or HTTPS URL."""
@@ -42,6 +49,9 @@ def parse_address(given: object) -> Address:
     if credentials:
         warn(f"nodes: the user name and password in the URL of {public} are not sent; use the option token or secret")
     port = url.port or (443 if url.scheme == "https" else 80)
-    return Address(
+    address = Address(
         public.rstrip("/"), url.raw_scheme, url.raw_host, port, url.netloc.decode(), url.raw_path.rstrip(b"/")
     )
+    if address.mistake:  # a node accepts a run at such a URL, but in the channel `publish/NAME`
+        warn(address.mistake)
+    return address

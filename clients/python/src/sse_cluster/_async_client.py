@@ -13,17 +13,21 @@ from ._async_subscription import AsyncSubscription
 from ._async_write import write_run
 from ._base import BaseClient
 from ._changes import Changes
+from ._chat_lines import DEFAULT_MAX_EVENT_BYTES
 from ._credentials import TokenOption
-from ._encoding import Format
+from ._encoding import ChunkEncoder, Format
 from ._errors import ClusterError
 from ._http import Pool
 from ._publishing import Operation
 from ._queries import Queries
-from ._respond import RunReply, start_run
+from ._respond import RunReply, reply_with_error, start_run
+from ._route_encoder import RouteEncoder
+from ._route_source import HttpResponse, RouteSource
 from ._slots import Slots
+from ._source_errors import Explain, explain_by_type
 from ._steps import Steps
 from ._upload import Written
-from ._writer import Explain, WriteOptions, Writer, explain_by_type
+from ._writer import WriteOptions, Writer
 
 T = TypeVar("T")
 
@@ -188,7 +192,8 @@ class AsyncClient(BaseClient):
             ttl: How long nodes retain the run after it ends. By default, the nodes decide.
             writer_timeout: How long nodes wait for a disconnected writer before the run ends as `lost`.
             window: How long each request streams chunks, at most a third of `writer_timeout`.
-            explain: Converts an error of the source into a message for subscribers. By default they see its type.
+            explain: Converts an error of the source into a message for subscribers. By default they see its class
+                and HTTP status.
             retry_timeout: Overrides the client's option for this call. It restarts whenever the run makes progress.
 
         Returns:
@@ -212,15 +217,16 @@ class AsyncClient(BaseClient):
         """
         options = WriteOptions(format, new, run, ttl, writer_timeout, window, explain)
         retry_seconds, session = self._retry_seconds_for(retry_timeout), self._session()
-        writer = Writer(self._nodes, session.queries, self._json, channel, options, retry_seconds)
+        writer = Writer(self._nodes, session.queries, ChunkEncoder(format, self._json), channel, options, retry_seconds)
         return await write_run(writer, source, session.pool)
 
     @explain_misuse
     async def respond(
         self,
         prefix: str,
-        source: AsyncIterable[object] | Sequence[object],
+        source: AsyncIterable[object] | Sequence[object] | HttpResponse,
         *,
+        max_event_bytes: int = DEFAULT_MAX_EVENT_BYTES,
         ttl: Duration | None = None,
         writer_timeout: Duration = 10,
         window: Duration = 0.5,
@@ -230,20 +236,27 @@ class AsyncClient(BaseClient):
         """Hands over the event stream that a route would have returned, for a page that uses `resumableFetch`.
 
         A background task writes the stream to a new channel, so the event loop must outlive the request, as it does in
-        an ASGI server. If the source raises, the run ends as `lost`, and the loop's exception handler logs the error.
+        an ASGI server. If the source raises or has no events, the run ends as `lost`, and the loop's exception handler
+        logs the error.
 
         Args:
             prefix: The beginning of the channel's name, such as `runs/ann/`. A random ID is appended.
-            source: Server-Sent Events as text or bytes, or the objects that a model's SDK yields. It is read only after
-                a node has opened the run.
+            source: A streaming response of Starlette, FastAPI, sse-starlette, Django or HTTPX. It can also be an async
+                iterable of Server-Sent Events as text or bytes, of `ServerSentEvent` objects, of dicts with `event`
+                and `data`, or of the objects that a model's SDK yields. It is read only after a node has opened the
+                run.
+            max_event_bytes: A larger event is split, and `resumableFetch` joins it. Set it if the nodes' `limits.body`
+                is below its default.
             ttl: How long nodes retain the run after it ends. By default, the nodes decide.
             writer_timeout: How long nodes wait for a disconnected writer before the run ends as `lost`.
             window: How long each request streams chunks, at most a third of `writer_timeout`.
-            explain: Converts an error of the source into a message for the page. By default it sees the error's type.
+            explain: Converts an error of the source into a message for the page. By default it sees the error's class
+                and HTTP status.
             retry_timeout: Overrides the client's option for this call. It restarts whenever the run makes progress.
 
         Returns:
-            The body, status and headers for your route to return.
+            The body, status and headers for your route to return. If `source` is a response with an error status, no
+            run begins, and the reply has that status and its `Retry-After`.
 
         Raises:
             Unavailable: No node opened the run within `retry_timeout`.
@@ -264,8 +277,11 @@ class AsyncClient(BaseClient):
         channel = prefix + secrets.token_hex(10)
         options = WriteOptions("events", False, None, ttl, writer_timeout, window, explain)
         retry_seconds, session = self._retry_seconds_for(retry_timeout), self._session()
-        writer = Writer(self._nodes, session.queries, self._json, channel, options, retry_seconds)
-        return await start_run(channel, writer, source, session.pool)
+        route, encoder = RouteSource(source), RouteEncoder(self._json, max_event_bytes)
+        if route.status >= 400:
+            return await reply_with_error(channel, route, explain)
+        writer = Writer(self._nodes, session.queries, encoder, channel, options, retry_seconds)
+        return await start_run(channel, writer, route, session.pool)
 
     @explain_misuse
     async def stop(self, channel: str, *, run: str | None = None, retry_timeout: Duration | None = None) -> bool:

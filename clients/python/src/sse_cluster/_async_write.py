@@ -64,11 +64,15 @@ async def _copy(source: Source, writer: Writer, driver: AsyncDriver, on_open: Ca
             if writer.is_over:
                 return
     finally:
-        # Generators have `aclose`, and the streams of models' SDKs have `close`.
-        close = getattr(source, "aclose", None) or getattr(source, "close", None)
-        if close and inspect.isawaitable(closing := close()):
-            await closing
+        await close_source(source)
     writer.finish()
+
+
+async def close_source(source: object) -> None:
+    # Generators have `aclose`, and the streams of models' SDKs have `close`.
+    close = getattr(source, "aclose", None) or getattr(source, "close", None)
+    if close and inspect.isawaitable(closing := close()):
+        await closing
 
 
 async def _iterate(chunks: Sequence[object]) -> AsyncIterator[object]:

@@ -13,17 +13,18 @@ from ._blocking_driver import ASYNC_TOKEN_MESSAGE, BlockingDriver
 from ._blocking_write import write_run
 from ._changes import Changes
 from ._credentials import TokenOption
-from ._encoding import Format
+from ._encoding import ChunkEncoder, Format
 from ._errors import ClusterError
 from ._http import Pool
 from ._publishing import Operation
 from ._queries import Queries
 from ._slots import Slots
+from ._source_errors import Explain, explain_by_type
 from ._steps import Steps
 from ._subscription import Subscription
 from ._thread_dispatcher import ThreadDispatcher
 from ._upload import Written
-from ._writer import Explain, WriteOptions, Writer, explain_by_type
+from ._writer import WriteOptions, Writer
 
 T = TypeVar("T")
 
@@ -191,7 +192,8 @@ class Client(BaseClient):
             ttl: How long nodes retain the run after it ends. By default, the nodes decide.
             writer_timeout: How long nodes wait for a disconnected writer before the run ends as `lost`.
             window: How long each request streams chunks, at most a third of `writer_timeout`.
-            explain: Converts an error of the source into a message for subscribers. By default they see its type.
+            explain: Converts an error of the source into a message for subscribers. By default they see its class
+                and HTTP status.
             retry_timeout: Overrides the client's option for this call. It restarts whenever the run makes progress.
 
         Returns:
@@ -215,7 +217,7 @@ class Client(BaseClient):
         """
         options = WriteOptions(format, new, run, ttl, writer_timeout, window, explain)
         retry_seconds, session = self._retry_seconds_for(retry_timeout), self._session()
-        writer = Writer(self._nodes, session.queries, self._json, channel, options, retry_seconds)
+        writer = Writer(self._nodes, session.queries, ChunkEncoder(format, self._json), channel, options, retry_seconds)
         return write_run(writer, source, session.pool)
 
     @explain_misuse

@@ -76,6 +76,11 @@ class ChunkEncoder:
             raise TypeError(f'source: expected text or bytes, got {type(chunk).__name__}; pass format="json" for that')
         return self._encode_event(chunk)
 
+    def finish(self) -> bytes:
+        """Returns the bytes that are still buffered. Raises if the run must not end as `done`."""
+        self.check_complete()
+        return b""
+
     def check_complete(self) -> None:
         """Raises `UnicodeEncodeError` if the text so far ends with half of a character."""
         self._high_surrogate.encode()

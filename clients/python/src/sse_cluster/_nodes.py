@@ -4,7 +4,7 @@ from urllib.parse import quote, urlencode
 from ._address import Address
 from ._clock import NodeClock
 from ._credentials import Credentials
-from ._errors import Unavailable
+from ._errors import Refused, Unavailable, error_of
 from ._steps import Read, Request, Response, Steps, TransportError
 from ._upload_speed import UploadSpeed
 
@@ -44,7 +44,15 @@ def exchange(request: Request) -> Steps[Response]:
         response.body = yield from read_body(request.timeout)
     except TransportError as error:
         raise Unavailable(f"{request.node}: {error}") from error
+    check_address(request.node, response)
     return response
+
+
+def check_address(node: Address, response: Response) -> None:
+    """Raises `Refused` for a rejection that a mistake in the node's URL can have caused."""
+    if response.status in (404, 405, 415) and node.mistake:
+        error = error_of(response.status, response.json)
+        raise Refused(f"{node.mistake} ({error.detail})", error.status, error.code)
 
 
 def read_body(timeout: float) -> Steps[bytes]:

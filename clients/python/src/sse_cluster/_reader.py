@@ -6,7 +6,7 @@ from urllib.parse import urlencode
 
 from ._errors import Unavailable, error_of
 from ._log import log
-from ._nodes import SILENCE_SECONDS, Nodes, channel_query, read_body
+from ._nodes import SILENCE_SECONDS, Nodes, channel_query, check_address, read_body
 from ._parser import Event, Parser
 from ._retries import Retries
 from ._steps import Read, Response, Steps, TransportError
@@ -85,6 +85,7 @@ class Reader:
             response.body = yield from read_body(SILENCE_SECONDS)
             if response.body.startswith(b": "):  # a temporary rejection, whose reason is in this comment
                 raise Unavailable(response.body[2:].decode(errors="replace").partition("\n")[0], 503)
+            check_address(self._node, response)
             raise error_of(response.status, response.json)
 
     def _parse(self, chunk: bytes) -> None:

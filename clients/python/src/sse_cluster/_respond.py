@@ -2,31 +2,39 @@
 
 import asyncio
 import json
+from collections.abc import Coroutine
 from typing import Any
 
 import httpcore
 
-from ._async_write import Source, write_run
-from ._errors import Stopped
+from ._async_write import write_run
+from ._errors import ClusterError, Stopped
+from ._frameworks import leave_request_thread
 from ._http import Pool
-from ._upload import Written
+from ._route_source import RouteSource
+from ._source_errors import Explain, ResponseError, detail_of
 from ._writer import Writer
 
+CANCELLED_MESSAGE = (
+    "the event loop has stopped before the end of the response; respond needs an ASGI server instead of WSGI or "
+    "Django's runserver, and a shutdown must wait for reply.wait()"
+)
+
 # An event loop keeps only weak references to its tasks.
-_writing: set[asyncio.Task[Written]] = set()
+_writing: set[asyncio.Task[None]] = set()
 
 
 class RunReply:
     """The result of `AsyncClient.respond`: the HTTP response that your route returns to `resumableFetch`.
 
     Attributes:
-        channel: The channel of the run.
-        body: The response body, which names the channel.
-        status: The response status, which is 202.
+        channel: The channel of the run, or an empty string if the source had already failed.
+        body: The response body, which names the channel or the error.
+        status: The response status, which is 202 unless the source had already failed.
         headers: The response headers.
     """
 
-    def __init__(self, channel: str, task: asyncio.Task[Written]) -> None:
+    def __init__(self, channel: str, task: asyncio.Task[None]) -> None:
         self.channel: str = channel
         self.body: str = json.dumps({"channel": channel})
         self.status: int = 202
@@ -44,21 +52,13 @@ class RunReply:
         await asyncio.wait([self._task])
 
 
-async def start_run(channel: str, writer: Writer, source: Source, pool: Pool[httpcore.AsyncHTTPConnection]) -> RunReply:
+async def start_run(
+    channel: str, writer: Writer, source: RouteSource, pool: Pool[httpcore.AsyncHTTPConnection]
+) -> RunReply:
     """Returns once the run is open. Earlier errors are raised, and later ones go to the loop's exception handler."""
-    loop = asyncio.get_running_loop()
-    opened: asyncio.Future[Any] = loop.create_future()
-
-    def on_done(task: asyncio.Task[Written]) -> None:
-        _writing.discard(task)
-        error = None if task.cancelled() else task.exception()
-        if error and opened.done() and not isinstance(error, Stopped):
-            message = f"sse-cluster: the response in {channel} has failed"
-            loop.call_exception_handler({"message": message, "exception": error})
-
-    task = loop.create_task(write_run(writer, source, pool, on_open=lambda: opened.set_result(None)))
-    _writing.add(task)
-    task.add_done_callback(on_done)
+    headers = source.reply_headers()
+    opened: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+    task = _start(_write(channel, writer, source, pool, opened))
     try:
         await asyncio.wait([opened, task], return_when=asyncio.FIRST_COMPLETED)
     except asyncio.CancelledError:
@@ -66,4 +66,63 @@ async def start_run(channel: str, writer: Writer, source: Source, pool: Pool[htt
         raise
     if not opened.done():
         task.result()
-    return RunReply(channel, task)
+    reply = RunReply(channel, task)
+    reply.headers.update(headers)
+    return reply
+
+
+async def reply_with_error(channel: str, source: RouteSource, explain: Explain) -> RunReply:
+    """The reply for a response that has already failed. Its body is discarded, because it may contain secrets."""
+    error = ResponseError(source.status)
+    _report(channel, error)
+    await source.discard()
+    reply = RunReply("", _start(_run_background(channel, source)))
+    reply.status, reply.body = source.status, json.dumps({"error": {"message": detail_of(error, explain)}})
+    reply.headers.update({**source.reply_headers(), "content-type": "application/json"})
+    return reply
+
+
+async def _write(
+    channel: str,
+    writer: Writer,
+    source: RouteSource,
+    pool: Pool[httpcore.AsyncHTTPConnection],
+    opened: asyncio.Future[None],
+) -> None:
+    leave_request_thread()
+    try:
+        await write_run(writer, source.chunks(), pool, on_open=lambda: opened.set_result(None))
+    except asyncio.CancelledError:
+        if opened.done():
+            _report(channel, RuntimeError(CANCELLED_MESSAGE))
+        raise
+    except Exception as error:
+        if not opened.done():
+            raise
+        if not isinstance(error, Stopped):
+            _report(channel, error)
+        if not isinstance(error, ClusterError):
+            return  # Starlette runs a background task after a disconnect, but not after an error of the source
+    finally:
+        await source.discard()
+    await _run_background(channel, source)
+
+
+async def _run_background(channel: str, source: RouteSource) -> None:
+    try:
+        if source.background:
+            await source.background()
+    except Exception as error:
+        _report(channel, error)
+
+
+def _start(work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+    task = asyncio.create_task(work)
+    _writing.add(task)
+    task.add_done_callback(_writing.discard)
+    return task
+
+
+def _report(channel: str, error: Exception) -> None:
+    message = f"sse-cluster: the response in {channel} has failed"
+    asyncio.get_running_loop().call_exception_handler({"message": message, "exception": error})

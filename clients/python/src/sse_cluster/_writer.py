@@ -2,17 +2,17 @@ import math
 import re
 import secrets
 import time
-from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import TypeVar
 
 from ._arguments import Duration, to_finite_seconds
 from ._backlog import Backlog
-from ._encoding import CONTENT_TYPES, ChunkEncoder, Format, JsonEncoder
+from ._encoding import CONTENT_TYPES, ChunkEncoder, Format
 from ._errors import ClusterError, Refused
 from ._nodes import Nodes, publish_path
 from ._queries import Queries
+from ._source_errors import Explain, detail_of
 from ._steps import Steps, Wait
 from ._upload import Upload, UploadOptions, Written
 
@@ -23,13 +23,6 @@ CATCH_UP_INTERVAL = 0.1
 CATCH_UP_SECONDS = 0.05
 # Behind a load balancer, only some attempts may reach a node that works, for example during a rolling upgrade.
 ATTEMPTS_PER_WRITER_TIMEOUT = 20
-
-Explain = Callable[[BaseException], str]
-
-
-def explain_by_type(error: BaseException) -> str:
-    """Leaves out the error's message, which may contain secrets."""
-    return f"the source has failed: {type(error).__name__}"
 
 
 @dataclass(frozen=True)
@@ -54,7 +47,7 @@ class Writer:
     """
 
     def __init__(
-        self, nodes: Nodes, queries: Queries, json: JsonEncoder, channel: str, options: WriteOptions, retry: float
+        self, nodes: Nodes, queries: Queries, encoder: ChunkEncoder, channel: str, options: WriteOptions, retry: float
     ) -> None:
         run = options.run
         if run is not None and not (isinstance(run, str) and re.fullmatch(r"[\w.:-]{1,64}", run, re.ASCII)):
@@ -64,7 +57,7 @@ class Writer:
         self._channel = channel
         self._run = run or secrets.token_hex(10)
         self._explain = options.explain
-        self._encoder = ChunkEncoder(options.format, json)
+        self._encoder = encoder
         self._backlog = Backlog(options.format)
         self._retry_seconds = retry
         self._failure: str | None = None  # what subscribers receive because the source has failed
@@ -109,17 +102,16 @@ class Writer:
             yield Wait(upload.advanced, lambda: not backlog.is_full or self.is_over)
 
     def finish(self) -> None:
-        """The run is to end as `done`. Raises `UnicodeEncodeError` if its text ends with half of a character."""
-        self._encoder.check_complete()
+        """The run is to end as `done`. Raises if the encoder finds it incomplete."""
+        if rest := self._encoder.finish():
+            self._backlog.append(rest)
         self._backlog.close()
 
     def fail(self, error: BaseException) -> None:
         """The run is to end as `lost`, after the chunks so far. This has no effect after `finish`."""
         if self._backlog.is_closed:
             return
-        self._failure = explain_by_type(error)
-        with suppress(Exception):
-            self._failure = str(self._explain(error))
+        self._failure = detail_of(error, self._explain)
         self._backlog.close()
 
     def abort(self) -> None:

@@ -1,0 +1,174 @@
+"""What `respond` accepts. clients/test/respond_routes.test.mjs compares whole routes."""
+
+import asyncio
+import json
+import threading
+
+import anyio
+import fastapi.sse
+import httpx
+import pytest
+import sse_starlette
+from django.conf import settings
+from django.http import StreamingHttpResponse
+from sse_cluster import AsyncClient, Client, Refused
+from starlette.background import BackgroundTask
+from starlette.responses import JSONResponse, StreamingResponse
+
+STREAM = "text/event-stream"
+EVENT = {"event": "a", "data": "b"}
+
+
+@pytest.fixture
+def respond(sse_node):
+    """Returns the reply, with the run's `events`, its `end`, and the `errors` that were logged."""
+    if not settings.configured:
+        settings.configure()
+
+    async def main(source, stops=False, **options):
+        errors = []
+        asyncio.get_running_loop().set_exception_handler(lambda _, context: errors.append(context["exception"]))
+        async with AsyncClient(sse_node) as client:
+            reply = await client.respond("runs/", source, **options)
+            if stops:
+                await client.stop(reply.channel)
+            await reply.wait()
+            reply.errors = errors
+            if reply.channel:
+                *events, reply.end = [event async for event in client.subscribe(reply.channel)]
+                reply.events = [(event.event, event.data) for event in events]
+            return reply
+
+    return lambda *args, **options: asyncio.run(asyncio.wait_for(main(*args, **options), 120))
+
+
+def test_event_objects_are_events_and_other_objects_are_data(respond):
+    cases = [
+        ({"event": "a", "data": "b\rc", "id": "1"}, ("a", "b\nc")),
+        ({"event": "a", "data": {"n": 1}}, ("a", '{"n":1}')),
+        (sse_starlette.ServerSentEvent("b", event="a"), ("a", "b")),
+        (fastapi.sse.ServerSentEvent(data=["é", float("nan")], event="a"), ("a", '["\\u00e9", null]')),
+        ({"data": 1}, ("message", '{"data":1}')),
+        ({**EVENT, "n": 1}, ("message", '{"event":"a","data":"b","n":1}')),
+    ]
+    assert respond([chunk for chunk, _ in cases]).events == [event for _, event in cases]
+
+
+def test_write_keeps_its_encoding(client, channel):
+    client.write(channel, [EVENT], format="events")
+    assert list(client.subscribe(channel))[0].json() == EVENT
+
+
+@pytest.mark.parametrize(
+    ("source", "cause"),
+    [
+        ([], "is_disconnected"),
+        ([": ping\n\n"], "is_disconnected"),
+        (["secret"], "EventSourceResponse"),
+        (["secret", EVENT], "EventSourceResponse"),
+        ([EVENT, "secret"], "EventSourceResponse"),
+        ([{"event": "a\nb", "data": "c"}], "line breaks"),
+        (["data: ", "x" * (1 << 20)], "middle of an event"),
+        (["data: ", *["x" * (1 << 20)] * 33], "at most 32 MiB"),
+    ],
+)
+def test_an_unusable_source_ends_as_lost_with_its_cause(respond, source, cause):
+    reply = respond(source)
+    assert reply.end.ended == "lost"
+    assert cause in reply.end.data and cause in str(reply.errors[0])
+    assert "secret" not in reply.end.data
+
+
+@pytest.mark.parametrize("ending", ["\n", "\r\n", "\r"])
+def test_the_parts_of_a_large_event_are_exact(respond, ending):
+    data = "🙂 \n" * 500
+    stream = ("event: a\ndata: " + data.replace("\n", "\ndata: ") + "\n\ndata: z\n\n").replace("\n", ending).encode()
+    header, *parts, last = respond([bytes([byte]) for byte in stream], max_event_bytes=4096).events
+    assert [name for name, _ in parts] == ["a"] * json.loads(header[1])["parts"]
+    assert ("".join(part for _, part in parts), last) == (data, ("message", "z"))
+
+
+def test_a_failure_keeps_its_status_but_not_its_body(respond):
+    headers = {"Retry-After": "7", "organization": "secret"}
+    failed = httpx.Response(429, headers=headers, text="secret", request=httpx.Request("GET", "/secret"))
+    reply = respond(failed)
+    assert (reply.status, reply.headers["retry-after"], len(reply.errors)) == (429, "7", 1)
+    assert "secret" not in f"{reply.body}{reply.headers}"
+
+    async def source():
+        yield failed.raise_for_status()
+
+    assert respond(source()).end.json()["detail"] == "the source has failed: HTTPStatusError (status 429)"
+
+
+def test_a_response_keeps_its_headers_and_background_task_unless_it_was_fetched(respond):
+    calls, headers = [], {"content-type": STREAM, "chat-id": "7"}
+    reply = respond(StreamingResponse(["data: a\n\n"], headers=headers, background=BackgroundTask(calls.append, 1)))
+    assert (reply.events, reply.headers["chat-id"], calls) == ([("message", "a")], "7", [1])
+    reply = respond(httpx.Response(200, headers=headers, content=b"data: a\n\n"))
+    assert (reply.events, "chat-id" in reply.headers) == ([("message", "a")], False)
+
+
+def test_a_response_that_is_no_event_stream_is_rejected(respond):
+    with pytest.raises(TypeError, match="got JSONResponse"):
+        respond(JSONResponse({}))
+    with pytest.raises(ValueError, match="text/html"):
+        respond(httpx.Response(200, html="<h1>"))
+
+
+def test_a_blocking_django_generator_runs_in_one_other_thread(respond):
+    response = StreamingHttpResponse((f"data: {threading.get_ident()}\n\n" for _ in range(5)), content_type=STREAM)
+    response.set_cookie("chat", "7")
+    reply = respond(response)
+    assert reply.events == [reply.events[0]] * 5 and reply.events[0][1] != str(threading.get_ident())
+    assert response.closed and reply.headers["set-cookie"].startswith("chat=7")
+
+
+@pytest.mark.parametrize(
+    "wrap",
+    [
+        StreamingResponse,
+        sse_starlette.EventSourceResponse,
+        StreamingHttpResponse,
+    ],
+)
+def test_a_stop_closes_the_generator_of_a_response(respond, wrap):
+    closed = []
+
+    async def source():
+        try:
+            yield await asyncio.Future()
+        finally:
+            closed.append(True)
+
+    reply = respond(wrap(source()), stops=True)
+    assert (reply.end.ended, reply.errors, closed) == ("stopped", [], [True])
+
+
+@pytest.mark.parametrize("outcome", ["done", "lost"])
+def test_the_data_sender_of_sse_starlette_decides_the_outcome(respond, outcome):
+    sending, receiving = anyio.create_memory_object_stream()
+
+    async def send():
+        async with sending:
+            await sending.send(EVENT)
+            if outcome == "lost":
+                raise KeyError
+
+    assert respond(sse_starlette.EventSourceResponse(receiving, data_sender_callable=send)).end.ended == outcome
+
+
+def test_an_event_loop_that_ends_with_its_request_is_reported(sse_node, caplog):
+    async def source():
+        yield await asyncio.Future()
+
+    asyncio.run(AsyncClient(sse_node).respond("runs/", source()))
+    assert "needs an ASGI server" in caplog.text
+
+
+def test_a_url_that_ends_in_publish_is_named(sse_node):
+    with pytest.warns(UserWarning, match="remove /publish"):
+        client = Client(f"{sse_node}/publish")
+    for call in (lambda: client.publish("a", 1), lambda: next(client.subscribe("a"))):
+        with pytest.raises(Refused, match="remove /publish"):
+            call()
