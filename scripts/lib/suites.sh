@@ -122,11 +122,12 @@ suite_simulations() {
 suite_long() {
   build_node && build test unit && node_packages && released_builds || return 1
   node_suite test 1 2 tests/openapi/*.test.mjs tests/plugin_projects/*.test.mjs tests/released_plugins/long/*.test.mjs
-  node_packages clients/test/runtimes && node_suite test 3 1 clients/test/runtimes/*.test.mjs
+  node_packages clients/test && node_packages clients/test/runtimes || return 1
+  node_suite test 3 1 clients/test/runtimes/*.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/{cluster/gossip,http/framing,streams/client_ids}.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/runs/other_backends.test.mjs
   SSE_WHOLE=1 node_suite test 1 1 tests/e2e/postgres/postgres_{exactly_once,log_guest}.test.mjs
-  node_packages clients/test && SSE_WHOLE=1 node_suite test 1 1 clients/test/{fetch,fetch_clients}.test.mjs
+  SSE_WHOLE=1 node_suite test 1 1 clients/test/{fetch,fetch_clients,respond,respond_routes}.test.mjs
   SSE_REDIS_BATCH=1 node_suite test 2 1 tests/e2e/{contract/*,storage/{redis,redis_failover,redis_limits}}.test.mjs
   run_file soak/relay scripts/soak --minutes 0.1 relay
   run_file soak/redis scripts/soak --minutes 0.1 redis

@@ -8,6 +8,7 @@ import { shown } from '../../../tests/harness/runs.mjs';
 import { scenario } from '../../../tests/harness/stage.mjs';
 import { until } from '../../../tests/harness/wait.mjs';
 import { serve, urlOf } from '../library.mjs';
+import { compareRoute, startModel } from '../routes/compare.mjs';
 import { Project } from './project.mjs';
 import { modules } from './runtimes.mjs';
 
@@ -37,6 +38,26 @@ const files = {
     export function POST() {
       respond('route');
       return new Response(null, { status: 202 });
+    }`,
+  'app/[mode]/chat/completions/route.js': `
+    import { after } from 'next/server';
+    import { Client } from 'sse-cluster/server';
+
+    async function chat(request) {
+      const upstream = await fetch(process.env.MODEL_URL, { method: 'POST', body: await request.text() });
+      if (!upstream.ok) return upstream;
+      const stream = new ReadableStream({
+        async start(controller) {
+          for await (const chunk of upstream.body) controller.enqueue(chunk);
+          controller.close();
+        },
+      });
+      return new Response(stream, { headers: { 'Content-Type': 'text/event-stream' } });
+    }
+
+    export async function POST(request, { params }) {
+      if ((await params).mode === 'direct') return chat(request);
+      return new Client(process.env.NODE_URL).respond('runs/', await chat(request), { waitUntil: after });
     }`,
   'app/page.js': `
     import { respond } from './respond.js';
@@ -91,14 +112,16 @@ async function startServer(stage, project, command, env) {
 
 for (const [mode, command] of Object.entries({ development: 'dev', production: 'start' })) {
   scenario(
-    `Next.js in ${mode}: a run streams from a route, a page and a Server Action`,
+    `Next.js in ${mode}: a run streams from a route, a page and a Server Action, and respond keeps a route's behavior`,
     async (stage) => {
       const node = await stage.node();
       let gate;
       const gateUrl = urlOf(await serve(stage, (_, response) => response.end(gate)));
       const project = await createApp(stage);
       if (command === 'start') await project.run([...next, 'build'], quiet);
-      const server = await startServer(stage, project, command, { NODE_URL: urlOf(node), GATE_URL: gateUrl });
+      const model = await startModel(stage, 10 << 20);
+      const env = { NODE_URL: urlOf(node), GATE_URL: gateUrl, MODEL_URL: model.url };
+      const server = await startServer(stage, project, command, env);
 
       for (const [channel, request] of Object.entries(requests)) {
         gate = 'closed';
@@ -115,6 +138,7 @@ for (const [mode, command] of Object.entries({ development: 'dev', production: '
         await reader.end(30_000);
         assert.equal(shown(reader).join(''), 'first last[done]', server.output);
       }
+      await compareRoute(server.url, node, model);
     },
     { seconds: 280 },
   );
