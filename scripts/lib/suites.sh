@@ -16,7 +16,7 @@ packages_of() {
     e2e | releases | packages | asan | tsan | coverage) [ -n "$ci_only" ] || echo other-browsers ;;
   esac
   case $1 in
-    essentials) echo build.node build.disk build.nats build.redis try unit node nats redis ;;
+    essentials) echo build.node build.disk build.nats build.redis build.postgres try unit node nats redis postgres ;;
     lint) echo lint node ;;
     unit) echo nats redis postgres ;;
     repository | simulations) echo node ;;
@@ -28,7 +28,7 @@ packages_of() {
     checked) echo clang nats redis postgres ;;
     tidy) echo clang tidy node ;;
     tidy-new) echo tidy-new node ;;
-    timing) echo node e2e timing kafka ;;
+    timing) echo node e2e timing kafka java ;;
     machines) echo node machines ;;
     packages) echo node e2e pack packages image ;;
     arm64) echo node e2e arm64 ;;
