@@ -16,7 +16,12 @@ scenario(
   'routes of FastAPI, Starlette, sse-starlette and Django are unchanged by respond',
   async (stage) => {
     const [node, model, port] = await Promise.all([stage.node(), startModel(stage, imageBytes), freePort()]);
-    const env = { PYTHONPATH: join(here, '../python/src'), NODE_URL: urlOf(node), MODEL_URL: model.url };
+    const env = {
+      PYTHONPATH: join(here, '../python/src'),
+      NODE_URL: urlOf(node),
+      MODEL_URL: model.url,
+      OTEL_SDK_DISABLED: 'true',
+    };
     const args = ['-m', 'uvicorn', 'python_apps:app', '--port', `${port}`, '--timeout-keep-alive', '300'];
     const server = python(args, { cwd: join(here, 'routes'), env });
     stage.defer(() => server.signal('SIGKILL'));
