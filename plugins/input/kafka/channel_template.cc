@@ -42,8 +42,8 @@ Result<ChannelTemplate> ChannelTemplate::parse(std::string_view text) {
     const std::string name(text.substr(open, close - open + 1));
     auto placeholder = parsePlaceholder(name);
     if (!placeholder) {
-      return invalid("kafka.channel: expected {topic}, {key}, {key.FIELD} or {header.NAME}, or a raw form such as " +
-                     ("{raw:key}, got " + name));
+      return invalid("kafka.channel: expected {topic}, {key}, {json:key}, {key.FIELD} or {header.NAME}, " +
+                     ("or a raw form such as {raw:key}, got " + name));
     }
     placeholder->prefix = text.substr(0, open);
     // The operator chooses the topics, so a leading {topic} needs no separator.
@@ -73,9 +73,10 @@ std::optional<ChannelTemplate::Placeholder> ChannelTemplate::parsePlaceholder(st
   if (text == "topic") return Placeholder{"", Field::Topic, ""};
   const bool is_raw = skip("raw:");
   if (text == "key") return Placeholder{"", Field::Key, "", is_raw};
+  if (text == "json:key") return Placeholder{"", Field::Key, "", is_raw, true};
   const bool is_header = skip("header.");
   if ((!is_header && !skip("key.")) || text.empty()) return std::nullopt;
-  return Placeholder{"", is_header ? Field::Header : Field::Key, std::string(text), is_raw};
+  return Placeholder{"", is_header ? Field::Header : Field::Key, std::string(text), is_raw, !is_header};
 }
 
 Result<std::string> ChannelTemplate::expand(const Lookup& lookup) const {
@@ -87,8 +88,8 @@ Result<std::string> ChannelTemplate::expand(const Lookup& lookup) const {
       return invalid("kafka.channel: expected a record with " + missing + ", but it is missing or empty");
     }
     Result<std::string> field = std::string();
-    if (placeholder.field == Field::Key && !placeholder.name.empty()) {
-      field = keyField(value, placeholder.name);
+    if (placeholder.is_json) {
+      field = placeholder.name.empty() ? keyScalar(value) : keyField(value, placeholder.name);
       if (!field) return field.error();
       value = *field;
     }

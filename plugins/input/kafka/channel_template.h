@@ -38,6 +38,7 @@ class ChannelTemplate {
     Field field = Field::Key;
     std::string name;  ///< the header's name, or the path of a field in the key; empty for the whole key
     bool is_raw = false;
+    bool is_json = false;  ///< whether the key is parsed as JSON
   };
 
   static std::optional<Placeholder> parsePlaceholder(std::string_view text);

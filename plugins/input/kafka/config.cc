@@ -81,6 +81,11 @@ void addDependentDefaults(std::vector<Property>& properties) {
   constexpr std::int64_t kFetchBytes = 1'048'576;
   const auto message_bytes = parseNumber<std::int64_t>(propertyValue(properties, "message.max.bytes")).value_or(0);
   properties.insert(properties.begin(), {"fetch.max.bytes", std::to_string(std::max(kFetchBytes, message_bytes))});
+  // Java has no such rule, so its files can have a fetch.max.bytes below librdkafka's default message.max.bytes.
+  const auto fetch_bytes = propertyValue(properties, "fetch.max.bytes");
+  if (parseNumber<std::int64_t>(fetch_bytes).value_or(kFetchBytes) < kFetchBytes) {
+    properties.insert(properties.begin(), {"message.max.bytes", fetch_bytes});
+  }
 
   // The OpenSSL in the release tarball only knows where Debian keeps the system trust store. Unless the user names a
   // store, let librdkafka probe the usual locations.
@@ -133,6 +138,15 @@ Result<void> checkRequired(const Settings& settings) {
   return {};
 }
 
+/// Whether librdkafka would fall back to Kerberos, and report a missing keytab, although there is a user name.
+bool lacksSaslMechanism(const std::vector<Property>& properties) {
+  const auto has = [&properties](std::string_view name) { return !propertyValue(properties, name).empty(); };
+  const auto protocol = propertyValue(properties, "security.protocol");
+  const bool uses_sasl = protocol.starts_with("sasl_") || protocol.starts_with("SASL_");
+  const bool uses_kerberos = has("sasl.kerberos.keytab") || has("sasl.kerberos.kinit.cmd");
+  return uses_sasl && !uses_kerberos && has("sasl.username") && !has("sasl.mechanism") && !has("sasl.mechanisms");
+}
+
 }  // namespace
 
 Result<Config> Config::parse(const Settings& settings, const std::string& password) {
@@ -146,6 +160,17 @@ Result<Config> Config::parse(const Settings& settings, const std::string& passwo
   const auto ignored = addProperties(settings, properties);
   if (!ignored) return ignored.error();
   if (propertyValue(properties, "bootstrap.servers").empty()) return invalid(kNoBrokers);
+  // librdkafka quotes broker addresses in its errors, which the node logs.
+  if (propertyValue(properties, "bootstrap.servers").find_first_of("@=") != std::string::npos) {
+    return invalid(
+        "kafka.brokers or bootstrap.servers: expected host:port, got credentials or a connection string; use "
+        "kafka.user and kafka.password");
+  }
+  if (lacksSaslMechanism(properties)) {
+    return invalid(
+        "kafka.secret_properties: expected sasl.mechanism next to the user name, got none; set it to PLAIN, "
+        "SCRAM-SHA-256 or SCRAM-SHA-512");
+  }
   return Config{.topics = settings.list("kafka.topics"),
                 .group = settings.string("kafka.group"),
                 .channel = *channel,

@@ -31,8 +31,8 @@ constexpr Option kOptions[] = {
     {.key = "kafka.channel",
      .type = OptionType::String,
      .default_text = "{topic}",
-     .help = "template for a record's channel, with the placeholders {topic}, {key}, {key.FIELD} and {header.NAME}; a "
-             "raw form such as {raw:key} is not percent-encoded"},
+     .help = "template for a record's channel, with the placeholders {topic}, {key}, {json:key}, {key.FIELD} and "
+             "{header.NAME}; a raw form such as {raw:key} is not percent-encoded"},
     {.key = "kafka.event_header",
      .type = OptionType::String,
      .default_text = nullptr,

@@ -2,98 +2,92 @@
 
 #include <algorithm>
 #include <array>
-#include <iomanip>
 #include <librdkafka/rdkafka.h>
+#include <map>
 #include <memory>
-#include <sstream>
 #include <string_view>
+
+#include "input/kafka/java_properties.h"
+#include "input/kafka/properties_syntax.h"
 
 namespace sse::kafka {
 namespace {
 
-constexpr std::string_view kJaasProperty = "sasl.jaas.config";
+/// A file is usually written for another application, so it cannot set these either, although `kafka.properties` can.
+constexpr std::string_view kProtectedProperties[] = {
+    // Java's default would publish aborted records.
+    "isolation.level",
+    // These were chosen for the file's session.timeout.ms, which is ignored.
+    "heartbeat.interval.ms", "max.poll.interval.ms",
+    // With another protocol, the brokers would choose the session timeout and the assignment strategy.
+    "group.protocol", "group.protocol.type", "group.remote.assignor",
+    // Only the plugin may commit offsets, and only to the brokers.
+    "auto.commit.enable", "auto.commit.interval.ms", "offset.store.method"};
 
-std::string withoutBlanks(const std::string& line) {
-  const auto start = line.find_first_not_of(" \t\r");
-  return start == std::string::npos ? "" : line.substr(start, line.find_last_not_of(" \t\r") - start + 1);
+bool isProtectedProperty(std::string_view name) {
+  constexpr std::string_view kTopicPrefix = "topic.";
+  if (name.starts_with(kTopicPrefix)) name.remove_prefix(kTopicPrefix.size());
+  return std::ranges::count(kProtectedProperties, name) > 0;
 }
 
-/// Properties in providers' files that librdkafka may not know, and that do not affect the connection's security.
-bool isForeignProperty(std::string_view name) {
-  return name.starts_with("schema.registry.") || name.starts_with("basic.auth.") || name.starts_with("bearer.auth.") ||
-         name.ends_with("serializer") || name == "client.dns.lookup" || name == "max.poll.records" ||
-         name == "default.api.timeout.ms";
+/// librdkafka's credentials and its list of regular expressions, in which a backslash is an ordinary character.
+bool hasLiteralValue(const std::string& name) {
+  if (name == "sasl.username" || name == "topic.blacklist") return true;
+  return isSecretProperty(name) && name != "sasl.jaas.config" && validateProperty({name, ""}).ok();
 }
 
-/// Converts `org.apache...PlainLoginModule required username='a' password="b";` to librdkafka's properties.
-Result<void> addJaasCredentials(const std::string& jaas, std::vector<Property>& properties) {
-  std::istringstream words(jaas);
-  std::string login_module;
-  std::string flag;
-  words >> login_module >> flag;
-  int count = 0;
-  for (std::string name; std::getline(words, name, '=');) {
-    const auto quote = (words >> std::ws).peek();
-    if (quote != '"' && quote != '\'') break;
-    std::string value;
-    words >> std::quoted(value, static_cast<char>(quote));
-    name = withoutBlanks(name);
-    if (!words || (name != "username" && name != "password")) continue;
-    properties.push_back({"sasl." + name, value});
-    ++count;
+std::string withoutBlanks(const std::string& text) {
+  constexpr const char* kBlanks = " \t\f\r\n";
+  const auto start = text.find_first_not_of(kBlanks);
+  return start == std::string::npos ? "" : text.substr(start, text.find_last_not_of(kBlanks) - start + 1);
+}
+
+/// Quotes the name only if it cannot be part of a secret, such as a line of a PEM file.
+Error unknownProperty(const Property& property) {
+  const auto& [name, value] = property;
+  if (value.empty() || name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._-") != std::string::npos) {
+    return invalid("expected name=value with the name of a Kafka property, or a comment that starts with #");
   }
-  const bool is_supported = login_module.ends_with(".PlainLoginModule") || login_module.ends_with(".ScramLoginModule");
-  if (is_supported && count == 2) return {};
-  return invalid("sasl.jaas.config: expected PlainLoginModule or ScramLoginModule with a quoted username and password");
+  return invalid("expected a librdkafka property or one of Java's Kafka clients, got " +
+                 (name.find('.') == std::string::npos ? "another name" : name) + "; correct or remove it");
 }
 
-Result<void> addPropertyLine(const std::string& line, const std::vector<Property>& fixed, PropertiesFile& file) {
-  const auto equals = line.find('=');
-  const auto name = withoutBlanks(line.substr(0, equals));
-  // Errors quote the name, so make sure that it is not part of a secret, such as a line of a PEM file.
-  const bool is_name = name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._") == std::string::npos;
-  if (equals == std::string::npos || !is_name) return invalid("expected name=value, or a comment that starts with #");
-  // A secret can end with a space. librdkafka removes leading ones.
-  const auto value = isSecretProperty(name) ? line.substr(equals + 1) : withoutBlanks(line.substr(equals + 1));
-  if (name == kJaasProperty) return addJaasCredentials(value, file.properties);
-  if (name.starts_with("ssl.truststore.") || name == "ssl.keystore.type") {
-    return invalid(name +
-                   ": Java key stores are not supported; download the certificates as PEM files, and set "
-                   "kafka.ca_file, kafka.client_certificate and kafka.client_key instead");
-  }
-  const auto valid = validateProperty({name, value});
-  if (isFixedProperty(name, fixed) || (!valid && isForeignProperty(name))) {
-    file.ignored.push_back(name);
-  } else if (valid) {
-    file.properties.push_back({name, value});
-  } else if (valid.error().code == Code::Unsupported) {
-    return invalid("expected a librdkafka property, got " +
-                   (name.find('.') == std::string::npos ? "another name" : name));
-  } else {
+/// Returns what to pass to librdkafka for one entry of the file, which is nothing if the entry is ignored.
+Result<std::vector<Property>> effectiveProperties(const PropertyEntry& entry, const std::vector<Property>& fixed) {
+  const auto& name = entry.name;
+  if (isFixedProperty(name, fixed) || isProtectedProperty(name)) return std::vector<Property>();
+  // A secret can end with a space.
+  auto translated = translateJavaProperty({name, isSecretProperty(name) ? entry.value : withoutBlanks(entry.value)});
+  if (!translated) return translated;
+  for (const auto& property : *translated) {
+    // librdkafka would silently cut the text at a zero byte.
+    if ((property.name + property.value).find('\0') != std::string::npos) {
+      return invalid(
+          R"(expected text, got a zero byte; if it comes from an escape such as \0, double the backslashes)");
+    }
+    const auto valid = validateProperty(property);
+    if (valid) continue;
+    if (isOptionalJavaProperty(name)) return std::vector<Property>();
+    if (valid.error().code == Code::Unsupported) return unknownProperty(property);
     return invalid("librdkafka does not support the value of " + name);
   }
-  return {};
+  return translated;
 }
 
 }  // namespace
 
 Result<PropertiesFile> PropertiesFile::parse(const std::string& contents, const std::vector<Property>& fixed) {
+  const auto entries = parsePropertyEntries(contents, hasLiteralValue);
+  if (!entries) return entries.error();
+  std::map<std::string, int> last_lines;
+  for (const auto& entry : *entries) last_lines[entry.name] = entry.line;
   PropertiesFile file;
-  std::istringstream lines(contents);
-  int number = 0;
-  for (std::string line; std::getline(lines, line);) {
-    ++number;
-    if (line.ends_with('\r')) line.pop_back();
-    const auto content = withoutBlanks(line);
-    if (content.empty() || content.starts_with('#') || content.starts_with('!')) continue;
-    // Only Java's property can continue on the next line. Elsewhere, a backslash may be the end of a password.
-    const bool is_jaas = content.starts_with(kJaasProperty);
-    for (std::string more; is_jaas && line.ends_with('\\') && std::getline(lines, more); ++number) {
-      line.pop_back();
-      line += withoutBlanks(more);
-    }
-    const auto added = addPropertyLine(line, fixed, file);
-    if (!added) return invalid("line " + std::to_string(number) + ": " + added.error().text);
+  for (const auto& entry : *entries) {
+    if (entry.line != last_lines[entry.name]) continue;  // Java does not validate a value that is overridden
+    const auto properties = effectiveProperties(entry, fixed);
+    if (!properties) return invalid("line " + std::to_string(entry.line) + ": " + properties.error().text);
+    if (properties->empty()) file.ignored.push_back(entry.name);
+    file.properties.insert(file.properties.end(), properties->begin(), properties->end());
   }
   return file;
 }

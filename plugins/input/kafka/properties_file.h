@@ -14,7 +14,7 @@ struct PropertiesFile {
   static Result<PropertiesFile> parse(const std::string& contents, const std::vector<Property>& fixed);
 
   std::vector<Property> properties;
-  std::vector<std::string> ignored;  ///< the names that are fixed, or that only Java or the Schema Registry uses
+  std::vector<std::string> ignored;  ///< the names that a file may not set, or that only Java uses
 };
 
 /// Whether `name` refers to one of the properties in `fixed`.

@@ -4,6 +4,7 @@ import { describe } from 'node:test';
 import { mockTopic, recordCount } from '../../harness/kafka.mjs';
 import { assertToolRecords } from '../../harness/kafka_records.mjs';
 import { signed } from '../../harness/mercure.mjs';
+import { run } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { bearer } from '../../harness/tokens.mjs';
 import { warns } from '../../harness/told.mjs';
@@ -88,6 +89,49 @@ describe('input/kafka', { concurrency: 4 }, () => {
     },
     slow,
   );
+
+  scenario(
+    "a Java consumer's file works, whatever its timeouts and fetch sizes",
+    async (stage) => {
+      const topic = await mockTopic(stage);
+      await topic.produce([{ key: '"42"', value: 'x' }]);
+      const lines = [
+        `bootstrap.servers=\\\r  ${topic.kafka.address.replace(':', '\\:')}`,
+        'heartbeat.interval.ms=20000',
+        'max.poll.interval.ms=1000',
+        'fetch.max.bytes=65536',
+        'fetch.max.wait.ms=100',
+      ];
+      const kafka = { brokers: undefined, channel: 's/{json:key}', secret_properties: lines.join('\r') };
+      const node = await stage.node(topic.config({ ...latest, kafka }));
+      await topic.commits(1);
+      await have(node, { 's/42': 'x' });
+      await node.logged(/kafka-ignored.*heartbeat\.interval\.ms/);
+    },
+    slow,
+  );
+
+  scenario('check rejects credentials in a broker address, and does not print them', async () => {
+    for (const broker of [
+      'user:hunter2@kafka.invalid:9092',
+      'sasl_ssl://user:hunter2@kafka.invalid',
+      'Endpoint=sb://kafka.invalid/;SharedAccessKey=hunter2',
+    ]) {
+      const flags = ['--input=kafka', '--kafka.topics=t', '--kafka.group=g', `--kafka.brokers=${broker}`];
+      const { code, output } = await run(['check', ...flags]);
+      assert.equal(code, 78);
+      assert.match(output, /got credentials or a connection string/);
+      assert.doesNotMatch(output, /hunter2/);
+    }
+  });
+
+  scenario('check reports a login without a SASL mechanism', async () => {
+    const file = 'bootstrap.servers=kafka.invalid\nsecurity.protocol=SASL_SSL\nsasl.username=a\nsasl.password=b';
+    const flags = ['--input=kafka', '--kafka.topics=t', '--kafka.group=g', `--kafka.secret_properties=${file}`];
+    const { code, output } = await run(['check', ...flags]);
+    assert.equal(code, 78);
+    assert.match(output, /expected sasl\.mechanism/);
+  });
 
   scenario(
     'a properties file can name the brokers, but cannot replace the group',

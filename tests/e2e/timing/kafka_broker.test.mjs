@@ -82,7 +82,7 @@ scenario(
   'aborted transactions are not published, and their markers cause neither lag nor a warning',
   async (stage) => {
     const topic = await kafka.topic();
-    const node = await stage.node(topic.config());
+    const node = await stage.node(topic.config({ kafka: { secret_properties: 'isolation.level=read_uncommitted' } }));
     await topic.produce([{ key: 'a', value: 'first' }], 'commit');
     await topic.produce([{ key: 'a', value: 'aborted' }], 'abort');
     await topic.produce([{ key: 'a', value: 'last' }], 'commit');
@@ -208,6 +208,14 @@ scenario(
         'sasl.mechanism=PLAIN',
         'client.dns.lookup=use_all_dns_ips',
         'acks=all',
+      ],
+      [
+        `sasl.jaas.config: ${login} \\`,
+        '  username\\=nodes password\\=right-password;',
+        'sasl.mechanism PLAIN',
+        'ssl.enabled.protocols=TLSv1.2',
+        'ssl.cipher.suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
+        'ssl.endpoint.identification.algorithm=',
       ],
     ]) {
       const topic = await kafka.topic();

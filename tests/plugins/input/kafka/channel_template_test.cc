@@ -42,7 +42,7 @@ TEST_CASE("a template in which a value could select an unrelated channel is reje
 TEST_CASE("a malformed placeholder is rejected") {
   for (const char* text : {"a/{", "a/}", "a/{key", "a/{}", "a/{value}", "a/{header.}", "a/{header.x", "a/{key.}",
                            "a/{raw:}", "a/{raw:topic}"}) {
-    CHECK(expanded(text, "k").starts_with("kafka.channel: expected {topic}, {key}, {key.FIELD} or {header.NAME}"));
+    CHECK(expanded(text, "k").starts_with("kafka.channel: expected {topic}, {key}, {json:key}, {key.FIELD} or"));
   }
   CHECK_FALSE(ChannelTemplate::parse("").ok());
 }
@@ -58,6 +58,36 @@ TEST_CASE("a template can use the fields of a JSON key") {
   CHECK(expanded("o/{key.payload}", R"({"schema":{"type":"int32"},"payload":5})") == "o/5");
   CHECK(expanded("o/{key.id}", R"({"id":18446744073709551615})") == "o/18446744073709551615");
   CHECK(expanded("o/{key}", R"({"id":2})") == "o/%7B%22id%22%3A2%7D");
+}
+
+TEST_CASE("a template can use an array element, and a field with a dot in its name") {
+  CHECK(expanded("u/{key.1}/{key.0}", R"([42,"eu"])") == "u/eu/42");
+  CHECK(expanded("u/{key.0}", R"({"schema":null,"payload":[42]})") == "u/42");
+  CHECK(expanded("u/{key.pk.id}", R"({"database":"shop","table":"users","pk.id":42})") == "u/42");
+  CHECK(expanded("u/{key.a.b.0.c.d}", R"({"a":{"b":1},"a.b":[{"c.d":42}]})") == "u/42");
+  for (const char* text : {"u/{key.1}", "u/{key.-1}", "u/{key.0x}", "u/{key.0.}", "u/{key.18446744073709551616}"}) {
+    CHECK(expanded(text, "[42]").ends_with("the field is missing"));
+  }
+}
+
+TEST_CASE("a template can use a key that is a JSON scalar") {
+  for (const char* key : {"42", R"("42")", R"( "4\u0032" )", R"({"schema":{"type":"string"},"payload":"42"})"}) {
+    CHECK(expanded("u/{json:key}", key) == "u/42");
+  }
+  CHECK(expanded("u/{json:key}", R"("a/b")") == "u/a%2Fb");
+  CHECK(expanded("u/{raw:json:key}", R"("a@b")") == "u/a@b");
+  CHECK(expanded("u/{raw:json:key}", R"("a\/b")").find("could select another channel") != std::string::npos);
+  for (const char* key : {"ann", "null", "1.5", R"("")", "[42]", R"({"id":42})"}) {
+    CHECK(expanded("u/{json:key}", key).starts_with("kafka.channel: expected a JSON scalar"));
+  }
+  CHECK(expanded("u/{json:key}", std::string_view("4\0x", 3)).find("is binary") != std::string::npos);
+}
+
+TEST_CASE("the templates of version 0.4.0 keep their channels") {
+  CHECK(expanded("u/{key}", R"("42")") == "u/%2242%22");
+  CHECK(expanded("u/{key.pk.id}", R"({"pk.id":1,"pk":{"id":2}})") == "u/2");
+  CHECK(expanded("u/{key.0}", R"({"0":3})") == "u/3");
+  CHECK(expanded("u/{key.schema}", R"({"schema":"shop","payload":[1]})") == "u/shop");
 }
 
 TEST_CASE("a key field that does not identify a row is rejected") {

@@ -30,10 +30,59 @@ TEST_CASE("the credentials of a Java client are converted") {
         std::vector<Property>{{"sasl.username", "$ConnectionString"}, {"sasl.password", "Endpoint=sb://a/;Key=b c="}});
 }
 
+TEST_CASE("a properties file can have Java's separators, escapes, continuation lines and duplicates") {
+  const auto file = PropertiesFile::parse(
+      "security.protocol=unknown\rsecurity.protocol:SSL\r"
+      R"(# a comment does not continue \
+         bootstrap.servers a\:1,\
+           b\:2
+         client\.id = \u00e9\uD83D\uDE00\\
+         sasl.jaas.config=a.ScramLoginModule required /* c */ username\=nodes password\="a\\"\\\\b";)",
+      {});
+  REQUIRE(file.ok());
+  CHECK(file->properties == std::vector<Property>{{"security.protocol", "SSL"},
+                                                  {"bootstrap.servers", "a:1,b:2"},
+                                                  {"client.id", "é😀\\"},
+                                                  {"sasl.username", "nodes"},
+                                                  {"sasl.password", "a\"\\b"}});
+}
+
+TEST_CASE("a backslash in librdkafka's credentials is an ordinary character") {
+  const auto file = PropertiesFile::parse("sasl.username=CORP\\user\nssl.key.password=a\\n\\\\", {});
+  REQUIRE(file.ok());
+  CHECK(file->properties == std::vector<Property>{{"sasl.username", "CORP\\user"}, {"ssl.key.password", "a\\n\\\\"}});
+}
+
+TEST_CASE("Java's settings are translated") {
+  const auto file =
+      PropertiesFile::parse("fetch.max.wait.ms=7\nssl.endpoint.identification.algorithm=\nsend.buffer.bytes=9", {});
+  REQUIRE(file.ok());
+  CHECK(file->properties == std::vector<Property>{{"fetch.wait.max.ms", "7"},
+                                                  {"ssl.endpoint.identification.algorithm", "none"},
+                                                  {"socket.send.buffer.bytes", "9"}});
+}
+
+TEST_CASE("settings that would undo a guarantee, or that only Java has, are reported as ignored") {
+  for (const std::string line :
+       {"isolation.level=read_uncommitted", "heartbeat.interval.ms=20000", "max.poll.interval.ms=6000",
+        "group.protocol=consumer", "topic.offset.store.method=file", "ssl.protocol=TLSv1.2", "max.request.size=1",
+        "receive.buffer.bytes=-1", "ssl.truststore.location=", "ssl.cipher.suites=TLS_AES_128_GCM_SHA256"}) {
+    CAPTURE(line);
+    const auto file = PropertiesFile::parse(line, {});
+    REQUIRE(file.ok());
+    CHECK(file->properties.empty());
+    CHECK(file->ignored == std::vector{line.substr(0, line.find('='))});
+  }
+}
+
 TEST_CASE("an error in a properties file names the line and the cause, but no secret") {
   for (const auto& [line, cause] :
        {std::pair{"hunter2", "expected name=value"},
         {"hunter2==", "expected a librdkafka property"},
+        {"sasl.passwordhunter2", "expected name=value"},
+        {"client.id=\\uhunter2", "hexadecimal digits"},
+        {"isolation.level\\u0000hunter2=read_uncommitted", "zero byte"},
+        {"config.providers=hunter2", "not supported"},
         {"sasl.pasword=hunter2", "got sasl.pasword"},
         {"security.protocol=hunter2", "value of security.protocol"},
         {"ssl.truststore.password=hunter2", "kafka.ca_file"},
