@@ -26,7 +26,7 @@ struct Rule {
   bool allow_runs = false;
   std::optional<Stamp> stamp;
   std::optional<Validator> validator;
-  std::vector<std::string> warnings;  ///< see CompiledSchema::warnings
+  std::vector<std::string> warnings;  ///< `POINTER: problem`, with a JSON Pointer relative to the rule
 
   /// Whether the event can reach one of the rule's channels, and its publisher is not trusted.
   [[nodiscard]] bool covers(const FilterEvent& event) const;

@@ -1,6 +1,7 @@
 #include "filter/schema/rules_file.h"
 
 #include <algorithm>
+#include <re2/re2.h>
 #include <string>
 #include <utility>
 
@@ -31,6 +32,15 @@ Result<void> readFlag(const Json& value, bool& flag) {
   return {};
 }
 
+/// Such a name is valid, but it is most likely a mistake that leaves the intended channel unchecked.
+void warnAboutPadding(const std::string& name, Rule& rule) {
+  static const RE2 padding(R"(^[\pZ\p{Cc}\p{Cf}]|[\pZ\p{Cc}\p{Cf}]$)");
+  if (!RE2::PartialMatch(name, padding)) return;
+  rule.warnings.push_back("/channels: " + Json(name).dump(-1, ' ', true) +
+                          " starts or ends with white space or an invisible character, so the rule does not apply to "
+                          "channels without that character; remove it");
+}
+
 Result<void> readChannels(const Json& value, Rule& rule) {
   std::vector<std::string> names;
   if (auto listed = readNames(value, names); !listed) return listed;
@@ -38,6 +48,7 @@ Result<void> readChannels(const Json& value, Rule& rule) {
     // {sub} is a placeholder in permissions, but not in rules. Here it would be matched literally, so the channels that
     // the operator meant would stay unchecked.
     if (name.find("{sub}") != std::string::npos) return invalid(": {sub} cannot be used here; write * in its place");
+    warnAboutPadding(name, rule);
     if (name.find('*') == std::string::npos) {
       rule.channels.push_back(std::move(name));
       continue;
@@ -52,7 +63,7 @@ Result<void> readChannels(const Json& value, Rule& rule) {
 Result<void> readSchema(const Json& value, Rule& rule) {
   auto compiled = compileSchema(value);
   if (!compiled) return compiled.error();
-  rule.warnings = compiled->warnings;
+  for (const auto& warning : compiled->warnings) rule.warnings.push_back("/schema" + warning);
   auto validator = Validator::create(std::move(*compiled));
   if (!validator) return validator.error();
   rule.validator = std::move(*validator);

@@ -50,9 +50,8 @@ Result<void> SchemaFilter::configure(Host& host, std::string_view settings_json)
   for (std::size_t i = 0; i < all->size(); ++i) {
     const auto& rule = (*all)[i];
     const auto location = "schema.file: /rules/" + std::to_string(i);
-    const auto schema_location = location + "/schema";
     for (const auto& warning : rule.warnings)
-      host.log().write(Level::Warning, "schema-not-enforced", schema_location + warning);
+      host.log().write(Level::Warning, "schema-not-enforced", location + warning);
     if (rule.stamp && all_anonymous) {
       host.log().write(Level::Warning, "schema-stamp-without-auth",
                        location +

@@ -171,6 +171,11 @@ scenario(
     const unchecked = await check([{ channels: ['a'], schema: { format: 'emial' } }]);
     assert.equal(unchecked.code, 0);
     assert.match(unchecked.output, /rules\/0\/schema\/format: the format .*emial.* is not checked/);
+    const padded = await check([{ channels: [' chat ', 'room/*\u00a0', 'two words', 'voilà'], schema: {} }]);
+    assert.equal(padded.code, 0);
+    assert.match(padded.output, /rules\/0\/channels: .*" chat .*starts or ends with white space/);
+    assert.match(padded.output, /room\/\*\\+u00a0/);
+    assert.doesNotMatch(padded.output, /two words|voil/);
     const warning = /stamp needs an authenticated publisher/;
     assert.doesNotMatch(unchecked.output, warning);
     assert.match((await check([chatRule])).output, warning);

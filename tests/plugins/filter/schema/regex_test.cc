@@ -42,6 +42,25 @@ TEST_CASE("patterns that RE2 cannot compile match as in JavaScript") {
   }
 }
 
+TEST_CASE("an empty class matches nothing, and its negation matches any character") {
+  CHECK(regexFinds("^[^]*[.!?]$", "Hello\nthere."));
+  CHECK(!regexFinds("^[^]*[.!?]$", "x"));
+  CHECK(regexFinds("^[]?a[b]$", "ab"));
+  CHECK(!regexFinds("[]a[b]", "ab"));
+}
+
+TEST_CASE("brackets that are not an empty class keep their meaning in RE2's syntax") {
+  CHECK(regexFinds(R"(^\[[^]]*\]$)", "[abc]"));
+  CHECK(regexFinds("^[][:digit:]a]+$", "a]1"));
+  CHECK(regexFinds("^[[:digit:][]+$", "[1"));
+  CHECK(regexFinds(R"(^\Q[]\E\[]$)", "[][]"));
+}
+
+TEST_CASE("a match cannot start inside a character") {
+  CHECK(!regexFinds("\\B", "aéa"));
+  CHECK(regexFinds("\\B", "a\néa"));
+}
+
 TEST_CASE("lookaround takes linear time, and counts toward the step limit") {
   const std::string letters(160'000, 'a');
   CHECK(!regexFinds("^((?=(a+)+!)a*)*$", letters + "!"));
