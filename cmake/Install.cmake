@@ -4,7 +4,8 @@
 include(CMakePackageConfigHelpers)
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/SseCluster)
 
-install(DIRECTORY core/sdk/sse DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT dev FILES_MATCHING PATTERN "*.h")
+install(DIRECTORY core/sdk/sse DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT dev FILES_MATCHING PATTERN "*.h"
+  PATTERN internal EXCLUDE)
 set_target_properties(sse_sdk PROPERTIES EXPORT_NAME sdk)
 set_target_properties(sse_http_client PROPERTIES EXPORT_NAME http-client)
 set_target_properties(sse_conformance PROPERTIES EXPORT_NAME conformance)

@@ -18,7 +18,7 @@ add_library(sse_http_client STATIC ${http_client})
 target_link_libraries(sse_http_client PUBLIC sse_sdk)
 
 # What tests of plugins run them in, and the tool that runs the conformance suite.
-file(GLOB conformance CONFIGURE_DEPENDS ${sdk}/sse/conformance/*.cc)
+file(GLOB conformance CONFIGURE_DEPENDS ${sdk}/sse/conformance/*.cc ${sdk}/sse/internal/*.cc)
 add_library(sse_conformance STATIC ${conformance})
 target_link_libraries(sse_conformance PUBLIC sse_http_client sse_sdk Threads::Threads ${CMAKE_DL_LIBS})
 add_executable(sse-plugin-check ${sdk}/plugin_check.cc)

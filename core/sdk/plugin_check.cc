@@ -31,7 +31,7 @@ Transports and inputs write to their storage or source, so give them one that ho
   --event CHANNEL=DATA  for a filter: an event that it accepts from the user "alice"; may be repeated
   --only TEXT           run only the checks whose names contain TEXT
   --skip TEXT           skip the checks whose names contain TEXT; may be repeated
-  --timeout TIME        how long to wait for a response from an event log or an input (default: 30s)
+  --timeout TIME        how long to wait for an event log, an input or a discovery service (default: 30s)
   --patience TIME       timeout after which a check is considered hung (default: 2m)
 
 A callback may take 50 ms, and stop 1 s. Set SSE_PLUGIN_CHECK_TIMING=off to lift these limits on a busy machine.
@@ -161,7 +161,11 @@ void checkFile(Report& report, Command& command) {
   });
   report.only(command.only);
   for (const auto& part : command.skips) report.exclude(part);
-  if (opened) checkPlugin(report, subject);
+  if (!opened) return;
+  checkPlugin(report, subject);
+  if (report.passed() + report.failed() + report.skipped() == 1) {
+    say("skip  all other checks: --only matches none of their names\n");
+  }
 }
 
 int run(Command& command) {

@@ -118,7 +118,7 @@ TEST_CASE("manners are looked at") {
 TEST_CASE("an auth plugin that answers badly is found") {
   const std::string answered = "auth: each request gets exactly one decision";
   expectFound("auth", "answers-twice", answered, "expected answer to be called exactly once, found a second call");
-  expectFound("auth", "never-answers", answered, "expected each Later to be answered within 5 s, found 3 without");
+  expectFound("auth", "never-answers", answered, "expected each Later to be answered within 5 s, found 5 without");
   const std::string garbage = "auth: invalid credentials";
   expectFound("auth", "allows-garbage", garbage, "expected invalid credentials never to be allowed, found Allow for ");
   expectFound("auth", "throws-check", garbage, "expected no exception from check, found \"growl\"; reject");
@@ -155,6 +155,10 @@ TEST_CASE("--only selects a check by its name in version 0.2.0") {
   CAPTURE(verdict.text);
   CHECK(verdict.says("protocol: every request gets a valid response"));
   CHECK(verdict.says("2 passed, 0 failed"));
+}
+
+TEST_CASE("--only reports that it selects no check") {
+  CHECK(runTool(kZoo + "auth-tame.so --only misspelled").says("skip  all other checks: --only matches none"));
 }
 
 TEST_CASE("--only accepts the name of every check that was ever released") {

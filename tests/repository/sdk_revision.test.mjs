@@ -22,7 +22,8 @@ function codeOf(text) {
 
 function hashOfHeaders() {
   const hash = createHash('sha256');
-  for (const path of matching(/^core\/sdk\/.*\.h$/)) hash.update(`${path}\n${codeOf(read(path))}\n`);
+  const installed = matching(/^core\/sdk\/.*\.h$/).filter((path) => !path.startsWith('core/sdk/sse/internal/'));
+  for (const path of installed) hash.update(`${path}\n${codeOf(read(path))}\n`);
   return hash.digest('hex').slice(0, 16);
 }
 

@@ -65,6 +65,11 @@ class Endpoint {
     const iovec part{const_cast<char*>(bytes.data()), bytes.size()};
     REQUIRE(peers_.at(connection).stream->write(std::span(&part, 1)).ok());
   }
+  /// Like `say`, for a client that may have disconnected.
+  void sendIfOpen(int connection, const std::string& bytes) {
+    if (peers_.contains(connection))
+      ::send(peers_.at(connection).stream->fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+  }
   void hangUp(int connection) { peers_.erase(connection); }
 
   static std::string ok(const std::string& body, const std::string& status = "200 OK") {

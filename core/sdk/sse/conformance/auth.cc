@@ -1,11 +1,13 @@
 #include "sse/conformance/auth.h"
 
+#include <algorithm>
 #include <array>
 #include <thread>
 #include <vector>
 
 #include "sse/conformance/answers.h"
 #include "sse/conformance/instance.h"
+#include "sse/internal/observed_instance.h"
 
 namespace sse::conformance {
 namespace {
@@ -15,6 +17,7 @@ using Verdict = Decision::Verdict;
 
 constexpr std::size_t kThreads = 8;
 constexpr int kRounds = 200;
+constexpr int kRoundsWithService = 4;  // few enough for the queue of an HTTP client
 constexpr auto kSoon = 5s;
 
 const char* nameOf(Verdict verdict) {
@@ -24,21 +27,52 @@ const char* nameOf(Verdict verdict) {
 }
 
 /// Waits until everything said Later is answered, then a little longer for what may come twice.
-void finish(Instance& instance, const Answers& answers) {
+void finish(ObservedInstance& observed, const Answers& answers) {
+  auto& instance = observed.instance();
   auto& check = instance.check();
-  const bool all = instance.runUntil([&] { return answers.open() == 0; }, kSoon);
-  check.expect(all, "each Later to be answered within " + std::to_string(kSoon.count()) + " s",
+  // Hundreds of requests may be queued for one service, so each decision restarts the timeout.
+  for (auto open = answers.open(); open > 0; open = answers.open()) {
+    if (!instance.runUntil([&] { return answers.open() < open; }, kSoon)) break;
+  }
+  check.expect(answers.open() == 0, "each Later to be answered within " + std::to_string(kSoon.count()) + " s",
                std::to_string(answers.open()) + " without an answer", "call answer on every code path");
+  observed.awaitResponses();
   instance.pass(1min, 1s);
   for (const auto& fault : answers.faults()) check.fail(fault);
 }
 
 /// Asks on the calling thread and waits for all answers.
-std::vector<Decision> ask(Instance& instance, const std::vector<Question>& questions) {
+std::vector<Decision> ask(ObservedInstance& observed, const std::vector<Question>& questions) {
   Answers answers;
-  answers.ask(instance.as<Auth>(), questions);
-  finish(instance, answers);
+  answers.ask(observed.instance().as<Auth>(), questions);
+  finish(observed, answers);
   return answers.decisions();
+}
+
+/// Marks the check as skipped if `decisions` show only how the plugin behaves during an outage.
+void skipIfUndecided(ObservedInstance& observed, const std::vector<Decision>& decisions) {
+  if (observed.skipIfUnreachable()) return;
+  const auto has = [&](Verdict verdict) { return std::ranges::count(decisions, verdict, &Decision::verdict) > 0; };
+  // A plugin can reject malformed credentials without its service, so such rejections do not show that it works.
+  const bool has_decided = has(Verdict::Allow) || has(Verdict::Deny) || has(Verdict::Unauthorized);
+  if (has(Verdict::Unavailable) && !(observed.usesNetwork() && has_decided)) {
+    observed.instance().check().skip(
+        "the plugin returned Unavailable; start its service, and pass the address with --set");
+  }
+}
+
+/// The anonymous requests, and two with well-formed credentials, without which a plugin may never call its service.
+std::vector<Question> typicalQuestions() {
+  auto questions = anonymousQuestions();
+  questions.push_back({.action = Action::Publish, .authorization = "Bearer a.b.c"});
+  questions.push_back({.action = Action::Subscribe, .authorization = "Basic YTpi"});
+  return questions;
+}
+
+/// Unavailable contradicts no decision, because any request to a service can fail.
+bool areConsistent(const Decision& a, const Decision& b) {
+  if (a.verdict == Verdict::Unavailable || b.verdict == Verdict::Unavailable) return true;
+  return a.verdict == b.verdict && a.identity == b.identity;
 }
 
 void expectKnown(Check& check, const std::vector<Decision>& decisions) {
@@ -53,34 +87,41 @@ void expectKnown(Check& check, const std::vector<Decision>& decisions) {
 }
 
 void checkAnswers(Check& check, const Subject& subject) {
-  Instance instance(check, subject);
-  if (!instance.run()) return;
-  expectKnown(check, ask(instance, anonymousQuestions()));
+  ObservedInstance observed(check, subject);
+  if (!observed.run()) return;
+  const auto decisions = ask(observed, typicalQuestions());
+  expectKnown(check, decisions);
+  skipIfUndecided(observed, decisions);
 }
 
 void checkSame(Check& check, const Subject& subject) {
-  Instance instance(check, subject);
-  if (!instance.run()) return;
+  ObservedInstance observed(check, subject);
+  if (!observed.run()) return;
   auto questions = anonymousQuestions();
   const auto garbage = garbageQuestions();
   questions.insert(questions.end(), garbage.begin(), garbage.end());
-  const auto first = ask(instance, questions);
-  const auto second = ask(instance, questions);
+  const auto first = ask(observed, questions);
+  const auto second = ask(observed, questions);
+  skipIfUndecided(observed, first);
+  skipIfUndecided(observed, second);
   for (std::size_t i = 0; i < first.size(); ++i) {
-    const bool same = first[i].verdict == second[i].verdict && first[i].identity == second[i].identity;
-    check.expect(same, "the same decision for the same request",
+    check.expect(areConsistent(first[i], second[i]), "the same decision for the same request",
                  std::string(nameOf(first[i].verdict)) + ", then " + nameOf(second[i].verdict),
                  "decide from the request alone");
   }
 }
 
 void checkGarbage(Check& check, const Subject& subject) {
-  Instance instance(check, subject);
-  if (!instance.run()) return;
+  ObservedInstance observed(check, subject);
+  if (!observed.run()) return;
   const auto questions = garbageQuestions();
-  const auto decisions = ask(instance, questions);
+  const auto decisions = ask(observed, questions);
   expectKnown(check, decisions);
-  const auto anonymous = ask(instance, anonymousQuestions());
+  const auto anonymous = ask(observed, anonymousQuestions());
+  if (std::ranges::all_of(anonymous, [](const Decision& each) { return each.verdict == Verdict::Allow; })) {
+    check.skip("nothing crashed, but the plugin allows every action without credentials");
+  }
+  skipIfUndecided(observed, decisions);
   for (std::size_t i = 0; i < questions.size(); ++i) {
     // Whoever needs no credentials is let in with bad ones too.
     if (anonymous[static_cast<std::size_t>(questions[i].action)].verdict == Verdict::Allow) continue;
@@ -92,19 +133,21 @@ void checkGarbage(Check& check, const Subject& subject) {
 
 /// The suite has no good credentials, so it sees the right to end only where everybody may publish.
 void checkEnding(Check& check, const Subject& subject) {
-  Instance instance(check, subject);
-  if (!instance.run()) return;
-  if (!instance.as<Auth>().judgesEnding())
+  ObservedInstance observed(check, subject);
+  if (!observed.run()) return;
+  if (!observed.instance().as<Auth>().judgesEnding())
     return check.skip("judgesEnding() is false, so the publish permission is checked instead");
   auto questions = garbageQuestions();
   std::erase_if(questions, [](const Question& question) { return question.action != Action::Publish; });
   questions.push_back({.action = Action::Publish});
-  const auto publishing = ask(instance, questions);
+  const auto publishing = ask(observed, questions);
   for (auto& question : questions) question.action = Action::End;
-  const auto ending = ask(instance, questions);
+  const auto ending = ask(observed, questions);
   expectKnown(check, ending);
+  skipIfUndecided(observed, ending);
   const bool everybody = ending.back().verdict == Verdict::Allow;
   for (std::size_t i = 0; i < questions.size(); ++i) {
+    if (ending[i].verdict == Verdict::Unavailable) continue;
     const bool allowed = ending[i].verdict == Verdict::Allow;
     check.expect(allowed || publishing[i].verdict != Verdict::Allow,
                  "Allow for ending a run when publishing is allowed", nameOf(ending[i].verdict),
@@ -116,28 +159,34 @@ void checkEnding(Check& check, const Subject& subject) {
 }
 
 void checkThreads(Check& check, const Subject& subject) {
-  Instance instance(check, subject);
-  if (!instance.run()) return;
-  const auto alone = ask(instance, anonymousQuestions());
+  ObservedInstance observed(check, subject);
+  if (!observed.run()) return;
+  // Credentials are used only with a service, because verifying thousands of passwords locally could take minutes.
+  (void)ask(observed, typicalQuestions());
+  const auto questions = observed.usesNetwork() ? typicalQuestions() : anonymousQuestions();
+  const int rounds = observed.usesNetwork() ? kRoundsWithService : kRounds;
+  const auto alone = ask(observed, questions);
+  skipIfUndecided(observed, alone);
   std::vector<Answers> answers(kThreads);
   std::vector<std::thread> threads;
   threads.reserve(kThreads);
   for (auto& mine : answers) {
-    threads.emplace_back([&mine, &instance] {
-      for (int i = 0; i < kRounds; ++i) mine.ask(instance.as<Auth>(), anonymousQuestions());
+    threads.emplace_back([&mine, &observed, &questions, rounds] {
+      for (int i = 0; i < rounds; ++i) mine.ask(observed.instance().as<Auth>(), questions);
     });
   }
   while (!threads.empty()) {
-    instance.turn();  // answers may need the control thread
+    observed.instance().turn();  // answers may need the control thread
     threads.back().join();
     threads.pop_back();
   }
   for (const auto& mine : answers) {
-    finish(instance, mine);
+    finish(observed, mine);
     const auto decisions = mine.decisions();
+    skipIfUndecided(observed, decisions);
     for (std::size_t i = 0; i < decisions.size(); ++i) {
       const auto& expected = alone[i % alone.size()];
-      check.expect(decisions[i].verdict == expected.verdict && decisions[i].identity == expected.identity,
+      check.expect(areConsistent(decisions[i], expected),
                    std::string("the single-threaded decision, ") + nameOf(expected.verdict) + ", on all threads",
                    nameOf(decisions[i].verdict), "synchronize the state that check reads and writes");
     }

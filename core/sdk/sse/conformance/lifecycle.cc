@@ -7,6 +7,7 @@
 #include "sse/conformance/names.h"
 #include "sse/conformance/process.h"
 #include "sse/conformance/settings_checks.h"
+#include "sse/internal/observed_instance.h"
 #include "sse/messages.h"
 #include "sse/transport.h"
 
@@ -72,10 +73,11 @@ void expectNone(Check& check, std::int64_t now, std::int64_t before, const char*
 }
 
 void checkNothingLeft(Check& check, const Subject& subject) {
-  Instance instance(check, subject);
+  ObservedInstance observed(check, subject);
+  auto& instance = observed.instance();
   if (!instance.made()) return;
   const auto before = instance.held();
-  if (!instance.configure() || !instance.start()) return;
+  if (!observed.run()) return;
   live(instance);
   instance.stop();
   const auto after = instance.held();
@@ -100,8 +102,9 @@ struct Process {
 };
 
 void oneLife(Check& check, const Subject& subject) {
-  Instance instance(check, subject);
-  if (!instance.run()) return;
+  ObservedInstance observed(check, subject);
+  auto& instance = observed.instance();
+  if (!observed.run()) return;
   live(instance);
   instance.drain();
   instance.stop();
@@ -151,8 +154,9 @@ void checkSideBySide(Check& check, const Subject& subject) {
 }
 
 void checkNames(Check& check, const Subject& subject) {
-  Instance instance(check, subject);
-  if (!instance.run()) return;
+  ObservedInstance observed(check, subject);
+  auto& instance = observed.instance();
+  if (!observed.run()) return;
   // Which metrics a persistent transport has may depend on its storage, which responds in real time.
   if (subject.descriptor->kind == Kind::Transport && instance.as<Transport>().guarantees().log)
     (void)instance.await([&] { return instance.plugin().ready().ready; }, subject.timeout);
