@@ -2,7 +2,8 @@
 # writes. They are a part of the executable, so that the command works in every distribution.
 function(sse_embed_plugin_templates target)
   set(rows "")
-  foreach(folder example example-auth example-filter example-input example-protocol example-transport template)
+  foreach(folder example example-auth example-filter example-http example-input example-protocol example-transport
+      template)
     file(GLOB paths CONFIGURE_DEPENDS LIST_DIRECTORIES false ${PROJECT_SOURCE_DIR}/plugins/${folder}/*)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${paths})
     foreach(path ${paths})

@@ -74,10 +74,11 @@ std::string buildInstructions(const std::string& directory) {
 }  // namespace
 
 int newPlugin(const config::CommandLine& line) {
-  const auto& kind = line.positional.at(0);
+  const auto& example = line.positional.at(0);
+  const std::string kind(pluginKindOf(example));
   const auto& name = line.positional.at(1);
   const auto directory = line.positional.size() > 2 ? line.positional[2] : kind + "-" + name;
-  const auto files = pluginProject(kind, name);
+  const auto files = pluginProject(example, name);
   if (!files) return complain({"new-plugin: " + files.error().text});
   if (isOptionSection(name)) {
     return complain({"new-plugin: NAME: expected an unused name, got \"" + name +

@@ -12,17 +12,18 @@
 namespace sse::command {
 namespace {
 
-/// The example from which the projects of one kind are created.
+/// The example from which a project is created.
 struct PluginExample {
-  std::string_view kind;
+  std::string_view argument;  ///< the KIND on the command line
   std::string_view folder;
   std::string_view name;
 };
 
 constexpr std::array kPluginExamples = {
-    PluginExample{"auth", "example-auth", "basic"},         PluginExample{"discovery", "example", "file"},
-    PluginExample{"filter", "example-filter", "mask"},      PluginExample{"input", "example-input", "tail"},
-    PluginExample{"protocol", "example-protocol", "hooks"}, PluginExample{"transport", "example-transport", "memory"}};
+    PluginExample{"auth", "example-auth", "basic"},           PluginExample{"discovery", "example", "file"},
+    PluginExample{"filter", "example-filter", "mask"},        PluginExample{"input", "example-input", "tail"},
+    PluginExample{"protocol", "example-protocol", "hooks"},   PluginExample{"transport", "example-transport", "memory"},
+    PluginExample{"discovery-http", "example-http", "consul"}};
 
 /// The name becomes a part of Kubernetes names, which have at most 63 characters.
 constexpr std::size_t kMaxPluginName = 40;
@@ -43,7 +44,7 @@ bool endsWithAnyOf(std::string_view text, std::initializer_list<std::string_view
 /// are also ordinary words, so only the places where a plugin's name can appear are changed.
 std::string renamedOccurrence(const PluginExample& example, const std::string& name, std::string_view before,
                               std::string_view after) {
-  const std::string kind(example.kind);
+  const std::string kind(pluginKindOf(example.argument));
   auto identifier = boost::replace_all_copy(name, "-", "_");
   const char next = after.empty() ? '\n' : after.front();
   if (endsWithAnyOf(before, {"\"sse_", "`sse_"}) && next == '_') return identifier;  // part of a metric name
@@ -51,7 +52,8 @@ std::string renamedOccurrence(const PluginExample& example, const std::string& n
   if (!whole_word) return std::string(example.name);
   // The suffix keeps the namespace from being a keyword or a function of the C library.
   if (before.ends_with("namespace ") || after.starts_with("::")) return identifier + "_" + kind;
-  const bool follows_kind = endsWithAnyOf(before, {kind + " ", kind + "-", kind + "/"});
+  const bool follows_kind =
+      endsWithAnyOf(before, {kind + " ", kind + "-", kind + "/", std::string(example.argument) + " "});
   const bool is_option = next == '.' && endsWithAnyOf(before, {"\"", "`", "--", "--set "});
   const bool is_quoted = endsWithAnyOf(before, {"\"", "`", "*"}) && (next == before.back() || next == '-');
   return follows_kind || is_option || is_quoted ? name : std::string(example.name);
@@ -78,12 +80,15 @@ std::string filledTemplate(std::string_view kind, const std::string& name, std::
 
 }  // namespace
 
+std::string_view pluginKindOf(std::string_view argument) { return argument.substr(0, argument.find('-')); }
+
 Result<ProjectFiles> pluginProject(std::string_view kind, std::string_view name) {
   const std::string new_name(name);
-  const auto* const example = std::ranges::find(kPluginExamples, kind, &PluginExample::kind);
+  const auto* const example = std::ranges::find(kPluginExamples, kind, &PluginExample::argument);
   if (example == kPluginExamples.end()) {
     return Error{Code::InvalidArgument, "KIND: expected auth, discovery, filter, input, protocol or transport, got \"" +
-                                            std::string(kind) + '"'};
+                                            std::string(kind) +
+                                            "\"; for an example that calls an HTTP service, use discovery-http"};
   }
   if (!isNewPluginName(name)) {
     return Error{Code::InvalidArgument, "NAME: expected at most " + std::to_string(kMaxPluginName) +
@@ -98,7 +103,7 @@ Result<ProjectFiles> pluginProject(std::string_view kind, std::string_view name)
   // Append, because both folders have a README.md: the template's text follows the example's.
   for (const auto& file : kTemplateFiles) {
     if (file.folder == "template")
-      files[std::string(file.name)] += filledTemplate(kind, new_name, std::string(file.text));
+      files[std::string(file.name)] += filledTemplate(pluginKindOf(kind), new_name, std::string(file.text));
   }
   return files;
 }

@@ -1,12 +1,15 @@
 // The project that `sse-cluster new-plugin` creates for each kind builds, passes its own tests and works in a node.
 // tests/e2e/filters/example_project.test.mjs covers filters.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { appendFileSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { folder } from '../harness/disk.mjs';
 import { noBuild } from '../harness/examples.mjs';
 import { call, publish, publishAll, text } from '../harness/http.mjs';
 import { PluginProject } from '../harness/plugin_project.mjs';
+import { run } from '../harness/process.mjs';
 import { linked, scenario } from '../harness/stage.mjs';
 import { until } from '../harness/wait.mjs';
 
@@ -31,6 +34,22 @@ const uses = {
     const node = await start({ path });
     await linked([node]);
     assert.ok((await node.metric('sse_my_own_reads_total')) > 0);
+  },
+  async 'discovery-http'(stage, start, project) {
+    const peer = await stage.node({ node: { name: 'peer' } });
+    const services = JSON.stringify([{ Service: { Address: '127.0.0.1', Port: peer.port } }]);
+    const registry = createServer((_, response) => response.end(services)).listen(0, '127.0.0.1');
+    stage.defer(() => registry.close().closeAllConnections());
+    await once(registry, 'listening');
+    const url = `http://127.0.0.1:${registry.address().port}/`;
+    await linked([await start({ url })]);
+    const { code, output } = await run([join(project.dist, `discovery-${name}.so`), '--set', `${name}.url=${url}`], {
+      program: join(project.sdk, 'bin/sse-plugin-check'),
+      env: { SSE_PLUGIN_CHECK_TIMING: 'off' },
+      deadline: 120_000,
+    });
+    assert.equal(code, 0, output);
+    assert.doesNotMatch(output, /^skip/m);
   },
   async input(stage, start) {
     const path = join(folder(stage), 'events.txt');
@@ -65,11 +84,12 @@ const uses = {
   },
 };
 
-for (const [kind, use] of Object.entries(uses)) {
+for (const [example, use] of Object.entries(uses)) {
+  const [kind] = example.split('-');
   scenario(
-    `a new ${kind} plugin passes its tests and works in a node`,
+    `a new ${example} plugin passes its tests and works in a node`,
     async (stage) => {
-      const project = await PluginProject.create(kind, name);
+      const project = await PluginProject.create(example, name);
       assert.match(await project.build(), /\d+ passed, 0 failed/);
       const selection = { [kind]: kind === 'transport' ? name : [name] };
       const start = (settings, config) =>

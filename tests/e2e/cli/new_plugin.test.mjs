@@ -10,6 +10,7 @@ import { scenario } from '../../harness/stage.mjs';
 const exampleNames = {
   auth: 'basic',
   discovery: 'file',
+  'discovery-http': 'consul',
   filter: 'mask',
   input: 'tail',
   protocol: 'hooks',
@@ -17,10 +18,11 @@ const exampleNames = {
 };
 
 scenario('a project of each kind has its name everywhere, a conformance test and a Dockerfile', async (stage) => {
-  const cwd = folder(stage);
-  for (const [kind, old] of Object.entries(exampleNames)) {
+  for (const [example, old] of Object.entries(exampleNames)) {
+    const cwd = folder(stage);
+    const [kind] = example.split('-');
     const leftover = new RegExp(`@[A-Z]+@|\\b${old}::|["\`]${old}["\`.-]|--${old}\\.|sse_${old}_`);
-    const { code, output } = await run(['new-plugin', kind, 'my-own'], { cwd });
+    const { code, output } = await run(['new-plugin', example, 'my-own'], { cwd });
     assert.equal(code, 0, output);
     assert.ok(output.includes(`cd ${kind}-my-own\n`), output);
     const read = (file) => readFileSync(join(cwd, `${kind}-my-own`, file), 'utf8');
