@@ -47,6 +47,8 @@ test('the tables of the plugin guide have every field that authors use', () => {
   const guide = read('docs/plugins/guide.md');
   const known = { 'auth.h': ['AuthRequest', 'Decision'], 'rights.h': ['Rights'], 'option.h': ['Option', 'OptionType'] };
   known['filter.h'] = ['FilterEvent'];
+  known['messages.h'] = ['Member'];
+  known['host.h'] = ['NodeInfo'];
   for (const [header, names] of Object.entries(known)) {
     for (const name of names) {
       const members = membersOf(header, name);
