@@ -21,7 +21,7 @@ struct Publish {
   std::uint64_t ticket = 0;  ///< identifies the publish within that process
 };
 
-/// The subject of a channel's events in `stream`. README.md describes how events are stored.
+/// The subject of a channel's events in `stream`. docs/internals/nats-format.md describes how events are stored.
 std::string subjectOf(const std::string& stream, std::string_view channel);
 /// The subject of broadcasts and of events with several channels.
 std::string sharedOf(const std::string& stream);
