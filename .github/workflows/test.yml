@@ -35,6 +35,8 @@ jobs:
       LANG: C.UTF-8
       CCACHE_DIR: /ccache
       CCACHE_MAXSIZE: 2G
+      # With this variable, the tests of the official vectors cannot be skipped: they fail if a file is missing.
+      SSE_VECTORS: /vectors
     steps:
       - name: Install git
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git zstd
@@ -49,6 +51,8 @@ jobs:
             ~/.cache/sse-cluster-tests/releases
           key: ccache-${{ runner.arch }}-${{ strategy.job-index }}-${{ github.sha }}-${{ github.run_attempt }}
           restore-keys: ccache-${{ runner.arch }}-${{ strategy.job-index }}-
+      - name: Fetch the official test vectors
+        run: scripts/tools/fetch-vectors "$SSE_VECTORS"
       - name: Test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
