@@ -1,7 +1,9 @@
 #include "config/describe.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
+#include <string_view>
 
 #include <nlohmann/json.hpp>
 
@@ -63,6 +65,27 @@ std::string memberTables(const Registry& registry, const std::string& owner) {
   return text;
 }
 
+constexpr const char* kOptionTableHead =
+    "| option | type | environment | default | description |\n| --- | --- | --- | --- | --- |\n";
+
+/// The keys are listed here because sse::Option has a fixed binary layout, and cannot get a field for this.
+bool isSupersededOrForTests(const Row& row) {
+  constexpr auto kKeys = std::to_array<std::string_view>(
+      {"node.stop_with_parent", "disk.index_span", "redis.batch", "redis.index_span", "redis.pack"});
+  return std::ranges::find(kKeys, row.key) != kKeys.end();
+}
+
+std::string supersededSection(const Registry& registry) {
+  std::string rows;
+  for (const auto& row : registry.rows()) {
+    if (isSupersededOrForTests(row)) rows += markdownRow(row);
+  }
+  if (rows.empty()) return {};
+  return "\n## Superseded and test options\n\nThese options are supported, but a new deployment needs none of "
+         "them.\n\n" +
+         (kOptionTableHead + rows);
+}
+
 }  // namespace
 
 std::string describeText(const Registry& registry) {
@@ -120,14 +143,13 @@ std::string describeMarkdown(const Registry& registry) {
       "option marked *secret* is never shown, and can be read from a file with the matching `_file` option.\n"
       "[Concepts](concepts.md) explains terms such as *channel*, *run*, *gap* and *current value*.\n";
   for (const auto& owner : registry.owners()) {
-    page += "\n## " + owner +
-            "\n\n| option | type | environment | default | description |\n| --- | --- | --- | --- | --- |\n";
+    page += "\n## " + owner + "\n\n" + kOptionTableHead;
     for (const auto& row : registry.rows()) {
-      if (row.isOwnedBy(owner)) page += markdownRow(row);
+      if (row.isOwnedBy(owner) && !isSupersededOrForTests(row)) page += markdownRow(row);
     }
     page += memberTables(registry, owner);
   }
-  return page;
+  return page + supersededSection(registry);
 }
 
 namespace {

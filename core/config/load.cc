@@ -207,8 +207,11 @@ class Loader {
 
   void complainUnknown(const std::string& where, const std::string& key, const std::string& noun, const char* dashes) {
     if (unknown_ == Unknown::Ignore) return;
-    const auto own = nearest(key, input_.own_flags);
-    const auto best = own.empty() || *dashes == '\0' ? registry_.suggestion(key) : own;
+    auto best = registry_.suggestion(key);
+    // The exact last part of an option, as in --port, takes precedence over a similar flag, such as --import.
+    if (*dashes != '\0' && !best.ends_with("." + key)) {
+      if (auto own = nearest(key, input_.own_flags); !own.empty()) best = std::move(own);
+    }
     const auto group = key.substr(0, key.find('.'));
     std::string what = "unknown " + noun;
     if (!best.empty()) {

@@ -122,6 +122,44 @@ bool isPiece(std::string_view name, std::string_view key) {
   return key.starts_with(name) || lastPart(key).starts_with(name) || name.starts_with(std::string(key) + "_");
 }
 
+/// Names that users expect within a group, each with the name that some groups use instead.
+constexpr auto kSynonyms = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"host", "address"},
+    {"host", "servers"},
+    {"host", "brokers"},
+    {"host", "url"},
+    {"bind", "address"},
+    {"address", "bind"},
+    {"url", "servers"},
+    {"url", "brokers"},
+    {"servers", "brokers"},
+    {"servers", "url"},
+    {"username", "user"},
+    {"max_size", "max_bytes"},
+    {"max_bytes", "max_size"},
+});
+
+/// Returns the option in `group`, which ends with a dot, that `name` probably stands for, or an empty string. The
+/// group's name is not compared, because it would make short names such as http.host and http.port look alike.
+std::string suggestionInGroup(const Registry& registry, const std::string& group, const std::string& name) {
+  for (const auto& [expected, actual] : kSynonyms) {
+    const auto* row = name == expected ? registry.find(group + std::string(actual)) : nullptr;
+    if (row != nullptr) return row->key;
+  }
+  std::vector<std::string> members;
+  const auto add = [&](const std::string& key) {
+    if (key.starts_with(group)) members.push_back(key.substr(group.size()));
+  };
+  for (const auto& row : registry.rows()) {
+    add(row.key);
+    for (const auto& alias : row.aliases) add(alias);
+  }
+  if (const auto* row = registry.find(group + nearest(name, members))) return row->key;
+  if (name.size() < kLeastPiece) return "";
+  const auto partial = std::ranges::find_if(members, [&](const std::string& member) { return isPiece(name, member); });
+  return partial == members.end() ? "" : registry.find(group + *partial)->key;
+}
+
 /// Returns true if two different plugins declare an option with the same names and values.
 bool canShare(const Row& known, const Row& added) {
   const auto of_plugin = [](const Row& row) { return row.owner.find('/') != std::string::npos; };
@@ -316,7 +354,16 @@ std::string Registry::suggestion(std::string_view name) const {
   auto whole = which([end = "." + word](const Row& row) { return row.key.ends_with(end); });
   if (!whole.empty() && word.find('.') != std::string::npos) return whole;
   std::vector<std::string> names;
-  for (const auto& [key, index] : keys_) names.push_back(key);
+  const auto dot = word.find('.');
+  const bool has_group = dot != std::string::npos && isGroup(word.substr(0, dot));
+  if (has_group) {
+    auto member = suggestionInGroup(*this, word.substr(0, dot + 1), word.substr(dot + 1));
+    if (!member.empty()) return member;
+  }
+  for (const auto& [key, index] : keys_) {
+    // If the group exists, only a single typo can lead to another group, such as from http to http2.
+    if (!has_group || editDistance(word, key) <= 1) names.push_back(key);
+  }
   const auto best = nearest(name, names);
   if (const auto* row = find(best)) return row->key;
   for (const auto& [other, key] : kOptionsElsewhere) {

@@ -137,6 +137,27 @@ void adviseOnPeers(const config::Values& values, std::vector<Advice>& advice) {
   }
 }
 
+/// `history.max_age` limits only what a node keeps in memory, so it cannot extend the retention of an event log.
+void adviseOnRetention(const config::Values& values, const Guarantees& guarantees, std::vector<Advice>& advice) {
+  if (!guarantees.log || guarantees.max_age == Duration()) return;
+  const auto transport = values.string("transport");
+  const auto log_option = transport + ".max_age";
+  const auto limit = values.registry().find(log_option) != nullptr ? log_option : "the transport's retention";
+  const auto check = [&](const std::string& option, Duration age) {
+    if (age <= guarantees.max_age) return;
+    advice.push_back({Level::Warning, "history-exceeds-log",
+                      option + ": " + config::formatDuration(age.count()) +
+                          " applies only to a node's memory, and transport " + transport +
+                          " is set to keep events for " + config::formatDuration(guarantees.max_age.count()) +
+                          "; raise " + limit + ", or lower history.max_age"});
+  };
+  if (isSet(values, "history.max_age")) check("history.max_age", values.duration("history.max_age"));
+  for (const auto& group : values.objects("channels")) {
+    if (!group.has("history.max_age")) continue;
+    check("history.max_age of the channel group " + group.string("match"), group.duration("history.max_age"));
+  }
+}
+
 }  // namespace
 
 std::vector<Advice> adviceOn(const config::Values& values, bool open_auth) {
@@ -215,6 +236,7 @@ std::vector<Advice> adviceOnTransport(const config::Values& values, const Guaran
                           ", so such publishes through protocol " + protocols +
                           " are rejected; if your applications send them, use relay, disk, postgres, nats or redis"});
   };
+  adviseOnRetention(values, guarantees, advice);
   if (protocols.empty()) return advice;
   if (!guarantees.several) refuse("for several channels");
   if (!guarantees.restricted) refuse("restricted to some clients");

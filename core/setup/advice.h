@@ -32,7 +32,7 @@ std::string askingForPresence(const config::Values& values, bool protocol);
 std::string whyNoPresence(const config::Values& values, const Guarantees& guarantees, const std::string& asking);
 
 /// Returns a warning for each kind of event that the configured protocols may receive but the transport does not
-/// support. Returns none if no protocol is configured. [any]
+/// support, and for each configured `history.max_age` that exceeds the retention of its event log. [any]
 std::vector<Advice> adviceOnTransport(const config::Values& values, const Guarantees& guarantees);
 
 /// Writes the advice of adviceOn to the log. [any]

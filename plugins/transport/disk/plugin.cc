@@ -459,6 +459,7 @@ constexpr Option kOptions[] = {
      .type = OptionType::Size,
      .default_text = "1GiB",
      .help = "database size above which the oldest events are deleted",
+     .aliases = "disk.max_bytes",
      .min = 1 << 20},
     {.key = "disk.sync",
      .type = OptionType::String,
