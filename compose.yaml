@@ -17,9 +17,6 @@ x-node: &node
   build: .
   env_file: ["deploy/transports/${TRANSPORT:-relay}.env", "deploy/inputs/${INPUT:-none}.env"]
   environment:
-    DISCOVERY: gossip
-    GOSSIP_PORT: "42000"
-    GOSSIP_HOSTS: node-a,node-b,node-c
     ADMIN_PORT: "9000"
     ADMIN_ADDRESS: 0.0.0.0
     DRAIN_WINDOW: 5s

@@ -36,7 +36,8 @@ config:
     port: 8081
     # Address that the admin port listens on. Empty means all IPv4 and IPv6 addresses.
     address: ""
-  # How nodes find each other: gossip, dns, or both.
+  # How nodes find each other: gossip, dns, or both. With the transport postgres, nats or redis, set hosts, which
+  # opens no port.
   discovery: gossip
   gossip:
     # Pod port for gossip (TCP and UDP).

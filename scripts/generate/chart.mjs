@@ -94,11 +94,12 @@ function optionRows() {
 function ranges() {
   const rows = optionRows();
   const measured = ask('json').filter((option) => ['duration', 'size'].includes(option.type));
-  return measured.map(({ key, type }) => {
+  return measured.flatMap(({ key, type, aliases }) => {
     const [meaning] = rows[key].match(new RegExp(`a ${type} (from|of at) .*(?= in (ms|B),)`)) ?? [`a ${type}`];
     const least = meaning.match(/(?:from|least) (\w+)/);
     const most = meaning.match(/(?:to|most) (\w+)/);
-    return `${key} ${type} ${least ? amount(least[1]) : 0} ${most ? amount(most[1]) : '-'} ${meaning}\n`;
+    const range = `${type} ${least ? amount(least[1]) : 0} ${most ? amount(most[1]) : '-'} ${meaning}`;
+    return [key, ...aliases.filter((name) => !isVariable(name))].map((name) => `${name} ${range}\n`);
   });
 }
 

@@ -1,9 +1,10 @@
 // Transports that keep events: the volume of disk, servers of nats and redis, and what goes with them.
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import test from 'node:test';
 import { refused, taken, unshapely } from './cases.mjs';
 import { withCluster } from './api_server.mjs';
-import { configOf, nodeOf, only, podOf, render } from './chart.mjs';
+import { configOf, folder, nodeOf, only, podOf, render } from './chart.mjs';
 
 /** Values of one node with transport disk. */
 const disk = ({ config, ...more } = {}) => ({ replicaCount: 1, config: { transport: 'disk', ...config }, ...more });
@@ -63,6 +64,29 @@ test('another transport needs a planned gap where there are several pods', async
   assert.ok(await upgraded({}, disk({ allowSplit: true })));
   assert.ok(await upgraded({ replicaCount: 1 }, disk()));
   await assert.rejects(upgraded({ replicaCount: 1 }, nats('a:1')), /config\.transport: .*relay .*nats/);
+});
+
+test('the samples for a shared log have no gossip and no cluster secret', () => {
+  for (const name of ['redis', 'nats', 'postgres-log', 'engine']) {
+    const objects = render(join(folder, `ci/${name}-values.yaml`));
+    assert.doesNotMatch(JSON.stringify(objects), /gossip|42000/i, name);
+    assert.equal(configOf(objects).cluster?.secret_file, undefined, name);
+  }
+});
+
+test('an upgrade leaves the format of a Redis log to the nodes, and may turn gossip off', async () => {
+  const before = shared('redis', { servers: ['a:1'] });
+  const { redis, discovery } = configOf(await upgraded(before, before));
+  assert.deepEqual([redis.batch, discovery], [undefined, ['gossip']]);
+  const after = { config: { ...before.config, discovery: 'hosts' } };
+  assert.deepEqual(configOf(await upgraded(before, after)).discovery, ['hosts']);
+});
+
+test('disk.max_bytes is checked like disk.max_size', () => {
+  const withLimits = (limits) => () => render(disk({ config: { disk: limits } }));
+  assert.throws(withLimits({ max_bytes: '8GiB' }), /too small for config\.disk\.max_bytes/);
+  assert.throws(withLimits({ max_bytes: '1KiB' }), /disk\.max_bytes.*at least 1MiB/);
+  assert.throws(withLimits({ max_bytes: '1GiB', max_size: '1GiB' }), /remove one of them/);
 });
 
 test('pods of an upgrade keep their events in one place', async () => {

@@ -19,7 +19,7 @@ test('compose.yaml has three nodes that name each other, with a port each and no
   const names = nodes.map(([name]) => name);
   for (const [name, service] of nodes) {
     assert.equal(service.hostname, name, 'the host name is the name of the node');
-    assert.deepEqual(service.environment.GOSSIP_HOSTS.split(','), names);
+    assert.deepEqual(variables('relay').GOSSIP_HOSTS.split(','), names);
     assert.equal(service.read_only, true);
     assert.deepEqual(service.cap_drop, ['ALL']);
     assert.equal(service.profiles, undefined);
@@ -48,10 +48,11 @@ function variables(transport) {
 }
 
 test('compose.yaml has servers with volumes for the transports nats and redis, and nodes look for them', async () => {
-  assert.deepEqual(variables('relay'), { TRANSPORT: 'relay' });
+  assert.equal(variables('relay').TRANSPORT, 'relay');
   for (const [transport, port] of [['nats', 4222], ['redis', 6379]]) {
     const env = variables(transport);
-    assert.deepEqual(env, { TRANSPORT: transport, [`${transport.toUpperCase()}_SERVERS`]: `${transport}:${port}` });
+    const servers = { [`${transport.toUpperCase()}_SERVERS`]: `${transport}:${port}` };
+    assert.deepEqual(env, { TRANSPORT: transport, DISCOVERY: 'hosts', ...servers });
     const { code, output } = await run(['check'], { env });
     assert.equal(code, 0, output);
     const server = compose.services[transport];
@@ -114,6 +115,7 @@ imageTest('compose.yaml gives three nodes that find each other and carry events'
       delete service.build;
       ports.set(name, await freePort());
       delete service.env_file;
+      service.environment = { ...variables('relay'), ...service.environment };
       Object.assign(service, { image, ports: [`${ports.get(name)}:8080`] });
     }
     const file = join(folder, 'compose.yaml');

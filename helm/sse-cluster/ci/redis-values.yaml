@@ -1,6 +1,7 @@
 # Nodes that share their events by a Redis of yours, whose master the sentinels know.
 config:
   transport: redis
+  discovery: hosts
   redis:
     sentinels: [redis-0.redis:26379, redis-1.redis:26379, redis-2.redis:26379]
     master: mymaster

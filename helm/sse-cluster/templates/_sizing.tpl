@@ -21,10 +21,15 @@
 {{- include "sse.quantityMebibytes" (dig "limits" "memory" "" (default dict .Values.engine.resources)) -}}
 {{- end -}}
 
+{{/* The key in config.disk that limits the size of the event log: max_size, or its alias. */}}
+{{- define "sse.diskSizeKey" -}}
+{{- if dig "disk" "max_bytes" "" .Values.config }}max_bytes{{ else }}max_size{{ end -}}
+{{- end -}}
+
 {{/* The size limit of the event log in MiB, if a pod of the release stores it. */}}
 {{- define "sse.logSize" -}}
 {{- $transport := include "sse.transport" . -}}
-{{- $option := ternary "max_size" "max_bytes" (eq $transport "disk") -}}
+{{- $option := ternary (include "sse.diskSizeKey" .) "max_bytes" (eq $transport "disk") -}}
 {{- include "sse.mebibytes" (dig $transport $option (ternary "256MiB" "1GiB" (eq $transport "redis")) .Values.config) -}}
 {{- end -}}
 

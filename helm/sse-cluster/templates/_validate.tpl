@@ -101,7 +101,7 @@
 {{- $config := .Values.config -}}
 {{- $discovery := (include "sse.discovery" . | fromJson).list -}}
 {{- range $discovery -}}
-{{- if and (eq . "hosts") (not (dig "hosts" "peers" "" $config)) (ne (include "sse.transport" $) "disk") -}}
+{{- if and (eq . "hosts") (not (dig "hosts" "peers" "" $config)) (not (has (include "sse.transport" $) (list "disk" "postgres" "nats" "redis"))) -}}
 {{- $wrong = append $wrong "config.discovery: hosts requires config.hosts.peers, but pods have no fixed addresses; use gossip or dns" -}}
 {{- end -}}
 {{- end -}}

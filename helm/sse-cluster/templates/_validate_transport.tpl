@@ -25,7 +25,10 @@
      from time to time, beside the old file and what comes meanwhile. */}}
 {{- define "sse.wrongSize" -}}
 {{- $wrong := list -}}
-{{- $option := get (dict "disk" "disk.max_size" "nats" "nats.max_bytes" "redis" "redis.max_bytes") (include "sse.transport" .) -}}
+{{- $option := get (dict "disk" (print "disk." (include "sse.diskSizeKey" .)) "nats" "nats.max_bytes" "redis" "redis.max_bytes") (include "sse.transport" .) -}}
+{{- if and (dig "disk" "max_size" "" .Values.config) (dig "disk" "max_bytes" "" .Values.config) -}}
+{{- $wrong = append $wrong "config.disk.max_bytes: is an alias of config.disk.max_size; remove one of them" -}}
+{{- end -}}
 {{- with .Values.persistence -}}
 {{- if and (include "sse.keepsEvents" $) .enabled (not .existingClaim) -}}
 {{- $parts := splitList "." $option -}}
