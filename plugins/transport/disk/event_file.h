@@ -52,8 +52,9 @@ struct Status {
   std::string migration_problem;  ///< why an older version's index of idempotency keys was not replaced, or empty
 };
 
-/// The writing connection to the SQLite database that numbers and stores the events of one node. README.md describes
-/// its tables. Every call blocks, so use it on a worker thread, one call at a time. sqlite.h lists the errors.
+/// The writing connection to the SQLite database that numbers and stores the events of one node.
+/// docs/internals/disk-format.md describes its tables. Every call blocks, so use it on a worker thread, one call at a
+/// time. sqlite.h lists the errors.
 class EventFile {
  public:
   /// Opens or creates the file, locks it against other nodes, and migrates it if an older version wrote it.

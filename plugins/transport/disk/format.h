@@ -7,7 +7,7 @@
 
 #include "sse/event.h"
 
-/// The schema of the database, which README.md documents. Functions throw on errors (see sqlite.h).
+/// The schema of the database, which docs/internals/disk-format.md documents. Functions throw on errors (see sqlite.h).
 namespace sse::disk {
 
 /// The greatest number that SQLite can store.
