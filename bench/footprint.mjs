@@ -40,7 +40,7 @@ const transports = {
   async redis(stage) {
     const server = await redisServer(stage, []);
     return {
-      options: { servers: [addressOf(server)] },
+      options: { servers: [addressOf(server)], batch: false },
       copy: async () => ({ server: Number(await server.cli('memory', 'usage', '{sse}:values', 'samples', '0')) }),
       log: async () => ({ server: Number((await server.cli('info', 'memory')).match(/used_memory:(\d+)/)?.[1]) }),
     };

@@ -44,6 +44,9 @@ struct Cluster {
                                      "127.0.0.1:" + std::to_string(engine->port())};
       flags.push_back("--" + transport + ".max_bytes=" + sizeOption(kSmallLogBytes));
       if (!setup.option.empty()) flags.push_back("--" + transport + "." + setup.option + "=true");
+      if (transport == "redis" && setup.option.empty() && supportsRedisBatches(model)) {
+        flags.emplace_back("--redis.batch=false");
+      }
       while (nodes.size() < setup.nodes) nodes.push_back(model.twin(flags));
     }
   }

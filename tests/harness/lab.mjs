@@ -127,6 +127,8 @@ export class Lab {
     this.places = hosts.map((on) => ({ on }));
     const places = hosts.splice(0, nodes);
     const settings = await engines[engine].start(this, servers ? hosts : places);
+    // A scene runs on a Redis log without batches, unless its configuration contains `redis.batch`.
+    if (settings.redis) settings.redis.batch = false;
     this.env = env?.(this);
     this.nodes = places.map((host, i) => {
       const own = { node: { name: `n${i + 1}` }, transport: engine };

@@ -42,13 +42,18 @@ export class Node {
     if (process.env.SSE_REDIS_BATCH && this.config.transport === 'redis' && !options.program)
       this.config = merge({ redis: { batch: true, index_span: 16 } }, this.config);
     this.file = join(this.folder, 'config.json');
-    writeFileSync(this.file, JSON.stringify(this.config, null, 2));
+    // Versions before 0.3.0 reject the key `redis.batch`, so `spawn` passes false as a variable, which they ignore.
+    const isUnbatched = this.config.redis?.batch === false;
+    const inFile = isUnbatched ? merge(this.config, { redis: { batch: undefined } }) : this.config;
+    writeFileSync(this.file, JSON.stringify(inFile, null, 2));
     this.programs = [];
   }
 
   /** Starts the process without waiting for it to be ready. */
   spawn() {
-    this.program = new Program(['start', '--config', this.file, ...(this.options.args ?? [])], this.options);
+    const env = { ...(this.config.redis?.batch === false && { REDIS_BATCH: 'false' }), ...this.options.env };
+    const options = { ...this.options, env };
+    this.program = new Program(['start', '--config', this.file, ...(options.args ?? [])], options);
     this.programs.push(this.program);
   }
 

@@ -21,11 +21,10 @@ import { until } from './wait.mjs';
  * @property {boolean} persistent Events are stored in an event log, which has one order for all nodes.
  * @property {boolean} clustered A cluster can have several nodes.
  * @property {boolean} hasServer The nodes connect to a storage server, which a test can kill or put behind a proxy.
- * @property {boolean} defaultFormat The row uses the plugin's default format, which earlier releases can read.
+ * @property {boolean} defaultFormat The row uses the plugin's original format, which all its releases can read.
  * @property {boolean} released The earlier releases that tests start have this plugin.
  * @property {boolean} [canPack] The option `pack` changes how the row stores runs; see `withPacks`.
- * @property {boolean} [optional] The default test command does not install its server, so a separate file runs its
- *   contract tests; see `runContractOn`.
+ * @property {boolean} [optional] A separate file runs its contract tests; see `runContractOn`.
  * @property {string} [supersededBy] The row of the same plugin that the manual recommends instead.
  * @property {string | false} [skip] Why the row cannot run on this machine.
  * @property {(size: string) => object} retain Returns the node configuration that limits retention to `size`.
@@ -130,7 +129,7 @@ const nats = {
 const redis = {
   name: 'redis',
   plugin: 'redis',
-  options: {},
+  options: { batch: false },
   persistent: true,
   clustered: true,
   hasServer: true,
@@ -159,7 +158,7 @@ const redis = {
 const redisBatches = {
   ...redis,
   name: 'redis with batches',
-  options: { batch: true },
+  options: { batch: undefined }, // the node's default, also in fixtures that would turn batches off
   defaultFormat: false,
   canPack: false,
   supersededBy: undefined,

@@ -75,7 +75,7 @@ Result<RedisConfig> RedisConfig::of(const Settings& settings, Host& host) {
   config.max_age = settings.duration("redis.max_age");
   config.max_bytes = settings.size("redis.max_bytes");
   config.packs = settings.boolean("redis.pack");
-  config.batches = settings.boolean("redis.batch");
+  if (settings.has("redis.batch")) config.batches = settings.boolean("redis.batch");
   config.index_span = static_cast<std::uint64_t>(settings.integer("redis.index_span"));
   auto created = Credentials::create(settings, host);
   if (!created) return created.error();

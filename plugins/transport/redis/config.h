@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,7 +44,9 @@ struct RedisConfig {
   Duration max_age{};
   std::uint64_t max_bytes = 0;
   bool packs = false;
-  bool batches = false;          ///< whether this node switches the log to batches; see batch.h
+  /// Whether a log that this node creates stores batches (see batch.h); true also switches an existing log. If it is
+  /// unset, a new log has batches unless it replaces a log without them, or `packs` is set.
+  std::optional<bool> batches;
   std::uint64_t index_span = 0;  ///< event numbers per block of the channel index; see batch_index.h
 
   /// Reads and validates the settings. On failure, returns Code::InvalidArgument with the name of the option.

@@ -14,7 +14,7 @@ namespace sse::redis {
 
 /// An event is stored as an entry of a Redis stream. The entry's ID consists of the event's number and time, and its
 /// *texts* are alternating field names and values. The first name is the event's kind, and the first value is its
-/// channel. README.md has examples.
+/// channel. docs/internals/redis-format.md has examples.
 
 /// Appends the texts of `event` to `words`. They point into `event` and into `by`, which identifies the publisher.
 /// [any]

@@ -84,17 +84,17 @@ constexpr sse::Option kOptions[] = {
     {.key = "redis.pack",
      .type = sse::OptionType::Boolean,
      .default_text = "false",
-     .help = "store pending chunks of a run together as one record; versions before 0.2.0 reject an event log written "
-             "this way"},
+     .help = "in an event log without batches, store pending chunks of a run together as one record; a new log then "
+             "has batches only with redis.batch; versions before 0.2.0 cannot read packs"},
     {.key = "redis.batch",
      .type = sse::OptionType::Boolean,
-     .default_text = "false",
-     .help = "store events in batches, which takes much less CPU time in Redis; recommended for new deployments. The "
-             "switch is permanent for an event log, and versions up to 0.2.0 cannot read it"},
+     .default_text = nullptr,
+     .help = "by default, a new event log stores batches and an existing log keeps its format; true also switches an "
+             "existing log permanently; false creates a log without batches, which versions up to 0.2.0 need"},
     {.key = "redis.index_span",
      .type = sse::OptionType::Integer,
      .default_text = "65536",
-     .help = "with redis.batch, the number of events that one block of the channel index covers; meant for tests",
+     .help = "number of events per block of the channel index in an event log with batches; meant for tests",
      .min = 1,
      .max = 1 << 20},
 };

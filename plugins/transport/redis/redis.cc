@@ -47,6 +47,15 @@ constexpr Duration kMinTimeAtServer{30'000};      ///< minimum interval between 
 /// requires a server that accepts writes.
 constexpr Duration kSwitchDelay{10'000};
 
+/// Returns the format in which lua/poll.lua creates the log if it is missing.
+const char* formatOfNewLog(const RedisConfig& config, const Feed& feed) {
+  if (!config.batches.value_or(true)) return "entries";
+  // If the previous log had no batches, older nodes may still be running, so its replacement must start without them.
+  if (feed.log() != Tag{}) return feed.layout().hasBatches() ? "batches" : "entries";
+  if (config.batches.has_value()) return "batches";
+  return config.packs ? "entries" : "default";
+}
+
 }  // namespace
 
 std::optional<Redis::LogStatus> Redis::LogStatus::of(const redisReply& reply) {
@@ -233,9 +242,8 @@ void Redis::poll() {
   ++unanswered_polls_;
   ++polls_in_flight_;
   const bool returned = returned_epoch_ != Tag{};
-  const bool switches = config_->batches && host_->loop().now() - std::max(connected_at_, rejected_at_) >= kSwitchDelay;
-  // If the previous log had no batches, older nodes may still be running, so its replacement must start without them.
-  const bool starts_with_batches = config_->batches && (feed_->log() == Tag{} || feed_->layout().hasBatches());
+  const bool switches =
+      config_->batches.value_or(false) && host_->loop().now() - std::max(connected_at_, rejected_at_) >= kSwitchDelay;
   // `predecessors` lists the servers whose writes this master has all received, which proves that a failover lost
   // nothing. Send it only until a poll has written. If this process is paused, its session can outlast further
   // failovers, which the proof does not cover.
@@ -252,7 +260,7 @@ void Redis::poll() {
                                problem_.empty() ? kSignIntervalMs : "0",
                                predecessors,
                                switches ? "1" : "0",
-                               starts_with_batches ? "1" : "0",
+                               formatOfNewLog(*config_, *feed_),
                                gap_after_ ? std::to_string(*gap_after_) : ""};
   const std::vector<std::string_view> views(std::begin(words), std::end(words));
   session_->call(Script::Poll, views, [this, session = std::weak_ptr<Session>(session_)](const Result<Reply>& reply) {
@@ -302,7 +310,8 @@ void Redis::report(const LogStatus& found) {
 
   // Do not warn soon after connecting: during an upgrade, the last older node may have stopped only seconds ago.
   constexpr const char* kId = "redis-batch-waits";
-  const bool waits = config_->batches && found.has_older_node && host_->loop().now() - connected_at_ > 2 * kSwitchDelay;
+  const bool waits = config_->batches.value_or(false) && found.has_older_node &&
+                     host_->loop().now() - connected_at_ > 2 * kSwitchDelay;
   if (std::exchange(waits_for_upgrade_, waits) == waits) return;
   if (!waits) return warnings_.withdraw(kId, "");
   const std::string text =

@@ -36,6 +36,8 @@ async function serves(stage, release, file, dns) {
   const port = await freePort();
   const transport = transports[config.transport ?? 'relay'];
   const sharedStorage = transport.clustered && (await transport.startStorage(stage));
+  // UPGRADING.md requires `redis.batch: false` next to a release that cannot read batches.
+  const format = release.supports('redis-batches') ? {} : transport.options;
   const met = await meeting(port, dns);
   const nodes = [];
   for (const [i, options] of [release.options, {}].entries()) {
@@ -43,7 +45,7 @@ async function serves(stage, release, file, dns) {
     const address = addresses[i];
     const own = { node: { name: `${basename(file, '.json')}-${address}` }, http: { address, port } };
     const storage = sharedStorage || (await transport.startStorage(stage));
-    const others = transport.persistent ? { [transport.plugin]: storage.options } : met(address);
+    const others = transport.persistent ? { [transport.plugin]: { ...format, ...storage.options } } : met(address);
     nodes.push(stage.prepare(merge(config, { ...own, ...others }), options));
   }
   await Promise.all(nodes.map((node) => node.start()));

@@ -55,6 +55,8 @@ const correctedDefaults = [
   'publish.wait: default was "journal", is "brief"',
   // A long LLM response could not be reloaded.
   'grow.max_bytes: default was "16MiB", is "64MiB"',
+  // Without the option, a new log has batches, and an existing one keeps its format.
+  'redis.batch: default was false, is undefined',
 ];
 
 released('every option has its names, type and default, and takes the values it took', async (_, release) => {

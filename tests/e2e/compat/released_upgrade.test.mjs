@@ -24,14 +24,14 @@ const proxies = {
 };
 
 /** Starts nodes of `release`, and returns them with their one address. Without a `proxy` there is one node. */
-async function startCluster(stage, release, { transport, proxy, serverSettings }) {
+async function startCluster(stage, release, { transport, options, proxy, serverSettings }) {
   const ports = [];
   while (ports.length < (proxy ? 3 : 1)) ports.push(await freePort());
   const peers = ports.map((port) => `127.0.0.1:${port}`);
   const storage = await transport.startStorage(stage, serverSettings);
   const config = merge(loadConfig, {
     transport: transport.plugin,
-    [transport.plugin]: { ...transport.options, ...storage.options },
+    [transport.plugin]: { ...transport.options, ...storage.options, ...options },
     drain: { delay: proxies[proxy]?.delay ?? '0s', window: '1s', retry: '200ms' },
     ...(proxy && { hosts: { peers } }),
   });
@@ -110,8 +110,15 @@ async function upgradeAndRollBack(stage, release, row) {
 
 const rows = [
   { transport: transports.relay, proxy: 'nginx' },
-  { transport: transports.redis, proxy: 'nginx', serverSettings: [] },
-  { transport: transports.redisBatches, proxy: 'nginx', serverSettings: [], feature: 'redis-batches' },
+  // The configuration does not mention batches, so the upgraded nodes must keep the format of the released ones.
+  { transport: transports.redis, options: { batch: undefined }, proxy: 'nginx', serverSettings: [] },
+  {
+    transport: transports.redisBatches,
+    options: { batch: true },
+    proxy: 'nginx',
+    serverSettings: [],
+    feature: 'redis-batches',
+  },
   { transport: transports.nats, proxy: 'haproxy' },
   { transport: transports.postgres, proxy: 'nginx' },
   { transport: transports.disk },

@@ -19,7 +19,7 @@ const serverSettings = { redis: [] };
 
 /** Starts the nodes. If the storage supports it, `countStored` returns how many events contain the word "gone". */
 async function start(stage, transport, config, size = 2) {
-  const options = transport.options.batch ? { index_span: 4 } : {};
+  const options = transport.name === 'redis with batches' ? { index_span: 4 } : {};
   const { nodes, storage } = await startCluster(stage, transport, { size, config, options, serverSettings });
   return { nodes, countStored: storage.countStored && (() => storage.countStored('gone')) };
 }

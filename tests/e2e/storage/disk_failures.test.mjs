@@ -8,7 +8,7 @@ import { call, publish, publishAll } from '../../harness/http.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
-const reasonOf = async (node) => (await call(node, 'GET', '/readyz')).body;
+const reasonOf = async (node) => (await node.status()).node.not_ready;
 
 scenario('kill -9 under load loses nothing that was acknowledged', async (stage) => {
   await killed(stage, 5);

@@ -9,5 +9,11 @@ scenes({
   },
   'clients come to a node that is cut off from Redis': { engine: 'redis', faults: [part(node(0), 4000, allServers)] },
   'Redis comes back empty': { engine: 'redis', ...loses, faults: [forget(server(0))] },
+  'Redis comes back empty, with the default format': {
+    engine: 'redis',
+    config: { redis: { batch: undefined } },
+    ...loses,
+    faults: [forget(server(0))],
+  },
   'Redis comes back older': { engine: 'redis', ...loses, faults: [restore(server(0), 2000)] },
 });

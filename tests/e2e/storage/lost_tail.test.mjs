@@ -13,7 +13,7 @@ import { until } from '../../harness/wait.mjs';
 
 async function startOnRedis(stage, config = {}) {
   const server = await redisServer(stage);
-  const node = await stage.node({ ...config, transport: 'redis', redis: { servers: [server.address] } });
+  const node = await stage.node({ ...config, transport: 'redis', redis: { servers: [server.address], batch: false } });
   /** Runs `work`, and then loses everything that Redis has stored since. Returns the result of `work`. */
   const losing = async (work) => {
     const folder = join(server.store, 'appendonlydir');

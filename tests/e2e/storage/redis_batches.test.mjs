@@ -274,7 +274,7 @@ scenario('a node that meets a newer format becomes unready and ends its streams'
   await server.cli('hset', '{sse}:head', 'format', '99');
   await until('the stream ends', () => reader.ended);
   await until('the node is unready', async () => (await node.probe('/readyz')) === 503);
-  assert.match((await call(node, 'GET', '/readyz')).body, /newer format/);
+  assert.match((await node.status()).node.not_ready, /newer format/);
   assert.match(assertProblem(await call(node, 'GET', '/subscribe/c'), 503).detail, /newer format/);
   await server.cli('hset', '{sse}:head', 'format', '3');
   await until('the node is ready', async () => (await node.probe('/readyz')) === 200);

@@ -32,7 +32,11 @@ async function startBehindLink(stage) {
   stage.defer(() => void listener.close());
   await once(listener.listen(0, '127.0.0.1'), 'listening');
   const servers = [`127.0.0.1:${listener.address().port}`];
-  return { server, link, node: await stage.node({ transport: 'redis', redis: { servers, timeout: '25s' } }) };
+  return {
+    server,
+    link,
+    node: await stage.node({ transport: 'redis', redis: { servers, batch: false, timeout: '25s' } }),
+  };
 }
 
 async function assertPublishes(node, bytes) {

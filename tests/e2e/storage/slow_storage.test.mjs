@@ -8,6 +8,7 @@ import { NatsProxy } from '../../harness/nats_proxy.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { redisServer } from '../../harness/redis.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { transports } from '../../harness/transports.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
 const withNats = { skip: missing, seconds: 60 };
@@ -21,7 +22,8 @@ const withoutDeliveries = (frame) => frame.replace(/(?<=Nats-Last-Consumer: )\d/
 
 /** Starts a node with one subscriber. `newLog` returns what the node has logged since then. */
 async function startNode(stage, transport, address) {
-  const node = await stage.node({ transport, [transport]: { servers: [address], timeout: '25s' } });
+  const options = { ...transports[transport].options, servers: [address], timeout: '25s' };
+  const node = await stage.node({ transport, [transport]: options });
   const reader = await stage.subscribe(node, '/subscribe/c');
   const offset = node.log.length;
   return { node, reader, newLog: () => node.log.slice(offset) };

@@ -3,9 +3,12 @@
 --- Arguments: format; the epoch and newest number that the node knows; the server's run ID; an epoch for a new log;
 --- maximum age and size; how many of the newest events a starting node reads; whether the server has been a replica
 --- since it started; after how many ms to sign the log again (see "Detect a failover") although nothing was stored; the
---- run IDs of servers that have handed over all their writes; whether to switch the log to batches; whether a new log
---- starts with batches; and a number after which the log must have a *hole*, or an empty string. A hole is an entry
---- that makes readers receive a gap.
+--- run IDs of servers that have handed over all their writes; whether to switch the log to batches; the format of a new
+--- log; and a number after which the log must have a *hole*, or an empty string. A hole is an entry that makes readers
+--- receive a gap.
+---
+--- The format of a new log is `batches`, `entries` or `default`. A node sends `default` if it has seen no log yet and
+--- no option decides. That means batches, unless the metadata of a log without batches still exists.
 ---
 --- Redis::LogStatus describes the result.
 ---
@@ -40,11 +43,12 @@ local function switchToBatches(keysUntil)
 end
 
 if not state.tag or (bytes > 0 and redis.call('EXISTS', log) == 0) then
+  local has_batches = ARGV[13] == 'batches' or (ARGV[13] == 'default' and (boundary or not state.tag))
   redis.call('DEL', log)
   redis.call('HDEL', head, 'batched', 'keys_new', 'keys_old', 'orphans')
   bytes, boundary, state = 0, nil, {tag = new, born = new, since = last, run = run}
   change('format', 1, 'tag', new, 'born', new, 'last', last, 'bytes', 0, 'lost', last, 'since', last, 'run', run)
-  if ARGV[13] == '1' then switchToBatches(0) end
+  if has_batches then switchToBatches(0) end
 end
 
 -- Detect a failover. A master *signs* the log by writing its run ID, the epoch, the last number and the time to the
@@ -72,12 +76,12 @@ end
 -- Skips event numbers after a failover or restart: the server may lack the newest events, whose numbers must not be
 -- reused. Another replica, or an earlier run of this server, may also have assigned numbers starting from the same
 -- data. To skip those too, the range grows with the age of the last signature, faster than a log assigns numbers. A log
--- with batches assigns them faster, so its range is larger. The larger range also applies if the node would start a new
+-- with batches assigns them faster, so its range is larger. The larger range also applies if the node expects a
 -- log with batches, because this server may have missed the switch to batches.
 local function skip(mark, least)
   local perMs, mostMs = 100, 30 * 24 * 3600 * 1000
   local age = signed_at and math.max(now() - signed_at, 0) or 0
-  local scale = (boundary or ARGV[13] == '1') and 20 or 1
+  local scale = (boundary or ARGV[13] == 'batches') and 20 or 1
   local upto = last + scale * (least + perMs * math.min(age, mostMs))
   local ranges = string.sub(digits(last) .. mark .. digits(upto) .. ' ' .. skipped, 1, 1000)
   change('run', run, 'last', digits(upto), 'skipped', ranges)

@@ -1,6 +1,6 @@
---- The start of every script that uses the log. `state` has the fields of the hash `head`, which the plugin's README
---- describes. The arguments `format` and `tag` are the newest storage format that the node supports, and the epoch that
---- it follows.
+--- The start of every script that uses the log. `state` has the fields of the hash `head`, which
+--- docs/internals/redis-format.md describes. The arguments `format` and `tag` are the newest storage format that the
+--- node supports, and the epoch that it follows.
 ---
 --- Every call of a script allocates all functions that it defines, so this file has only those that each publish needs.
 
