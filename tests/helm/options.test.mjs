@@ -30,7 +30,8 @@ const hook = (text) => ({
 
 test('every duration and size has its range', async () => {
   const options = JSON.parse((await run(['options', '--format', 'json'])).stdout);
-  const measured = options.filter((one) => ['duration', 'size'].includes(one.type)).map((one) => one.key);
+  const keysOf = ({ key, aliases }) => [key, ...aliases.filter((name) => name.includes('.'))];
+  const measured = options.filter((one) => ['duration', 'size'].includes(one.type)).flatMap(keysOf);
   const rows = file('files/ranges.txt').trim().split('\n').map((line) => line.split(' '));
   assert.deepEqual(rows.map(([key]) => key), measured.sort());
   for (const [key, type, least, most] of rows) {
