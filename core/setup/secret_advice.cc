@@ -57,9 +57,10 @@ bool isBinary(std::string_view secret) {
   });
 }
 
-/// PEM, a NATS .creds file, JSON and libpq's key=value pairs may all have several lines and end with a line break.
+/// PEM, a NATS .creds file and JSON may have several lines and end with a line break. The parsers of the two URLs
+/// trim white space and check for several lines themselves.
 bool isDocument(const config::Row& row, std::string_view secret) {
-  if (row.key == "postgres.url") return !contains(secret, "://");
+  if (row.key == "postgres.url" || row.key == "redis.url") return true;
   return contains(secret, "-----BEGIN ") || (secret.starts_with('{') && contains(secret, "\n"));
 }
 
