@@ -1,4 +1,4 @@
-// Measures the time and peak memory of `export` and `import`, for docs/performance.md.
+// Measures the time and peak memory of `export` and `import`, for bench/results.md.
 // Usage: node bench/export.mjs [EVENTS...]. It needs GNU time, redis-server, nats-server and a build (or SSE_BINARY).
 import assert from 'node:assert/strict';
 import { readFileSync, statSync } from 'node:fs';

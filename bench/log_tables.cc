@@ -160,7 +160,7 @@ std::string logCapacityTable(const std::vector<Record>& records) {
   constexpr double kChunksPerSecond = 50;
   std::string body;
   for (const Capacity& capacity : {Capacity{"`disk`, one node on one core", "log-disk", {"nodes_us"}},
-                                   Capacity{"`redis` with `redis.batch`", "log-redis", {"redis_us", "control_us"}}}) {
+                                   Capacity{"`redis`", "log-redis", {"redis_us", "control_us"}}}) {
     const auto batched = estimate(records, capacity, "keys_", 1);
     if (!batched) continue;
     body += tableRow({capacity.title, show(batched), show(estimate(records, capacity, "runs_", 1)),

@@ -11,7 +11,7 @@ namespace sse::bench {
 /// Whether this row's results belong to the tables here, which can be updated separately from the others.
 bool isLogRow(const std::string& row);
 
-/// Measured results of the rows `log-*` and `startup-*`, for docs/performance.md.
+/// Measured results of the rows `log-*` and `startup-*`, for bench/results.md.
 std::string logTable(const std::vector<Record>& records, const Versions& versions);
 std::string startupTable(const std::vector<Record>& records, const Versions& versions);
 

@@ -150,7 +150,7 @@ const std::vector<Table> kProductionTables{
       {{"production-redis", "deploy_ms"}, "Deploy: time until all users have caught up (ms)"},
       {{"production-redis", "deploy_p50_us"}, "Deploy: latency for users who were already there, p50 (µs)"},
       {{"production-redis", "deploy_p99_us"}, "Deploy: latency for users who were already there, p99 (µs)"}},
-     "Three nodes with `redis.batch`"},
+     "Three nodes on Redis"},
 };
 
 std::string partOf(const std::string& name, const std::string& text) {

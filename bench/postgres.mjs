@@ -1,4 +1,4 @@
-// Measures the postgres transport beside `redis.batch` and plain batched INSERTs, for docs/performance.md.
+// Measures the postgres transport beside `redis.batch` and plain batched INSERTs, for bench/results.md.
 // Usage: node bench/postgres.mjs [--storage] [--quick]. It needs a build (or SSE_BINARY), PostgreSQL, PgBouncer and Redis.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
