@@ -21,6 +21,7 @@ function(sse_install_manuals folder)
     FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN "*.svg" PATTERN "*.html" PATTERN "*.mjs" PATTERN "*.jsx" PATTERN "*.py"
     REGEX "/(node_modules|__pycache__|\\.?venv|\\.next|AGENTS\\.md)$" EXCLUDE)
   set(files README.md SECURITY.md CONTRIBUTING.md UPGRADING.md bench/README.md helm/sse-cluster/README.md
+    bench/results.md tests/README.md
     clients/js/README.md clients/js/types/index.d.mts clients/js/types/react.d.mts clients/js/types/ai/index.d.mts
     clients/js/types/fetch/index.d.mts clients/js/types/server/index.d.mts clients/python/src/sse_cluster/_base.py
     clients/python/src/sse_cluster/_client.py clients/python/src/sse_cluster/chat.py plugins/shared/log_index/block.h)

@@ -1,5 +1,5 @@
 // Auth, discovery, input and filter plugins that were built for a release must keep working, so the SDK types that they
-// can reach may only change in compatible ways. CONTRIBUTING.md states the rules.
+// can reach may only change in compatible ways. docs/internals/development.md states the rules.
 import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
