@@ -84,6 +84,7 @@ nav:
       - durable-streams.md
   - Operations:
       - Overview: operations.md
+      - deploy.md
       - production-checklist.md
       - configuration.md
       - Security: security.md
@@ -158,9 +159,15 @@ nav:
       - internals/journal.md
       - internals/cluster.md
       - internals/formats.md
+      - internals/disk-format.md
+      - internals/postgres-format.md
+      - internals/nats-format.md
+      - internals/redis-format.md
       - internals/limits.md
       - internals/browser-client.md
       - internals/server-sdks.md
       - CONTRIBUTING.md
+      - tests/README.md
+      - internals/development.md
       - internals/publishing.md
       - Design decisions: source/docs/internals/decisions.md

@@ -92,6 +92,11 @@ export class GuideProject {
     await this.#desk.type(this.code(words)).exited;
   }
 
+  /** Starts a shell script in the project, and returns its shell without waiting. */
+  spawn(script) {
+    return this.#desk.type(script);
+  }
+
   /** Lets later commands download packages, with this process's registry, proxy and certificate settings. */
   allowDownloads() {
     const settings = Object.entries(process.env).filter(([name]) => /^npm_config_|_proxy$|_CA_CERTS$/i.test(name));
