@@ -18,7 +18,7 @@ async function startCell(stage, desk, name) {
   return { engine, nodes: await redisNodes(stage, 2, config) };
 }
 
-scenario('each user gets answers and news at one cell, whatever becomes of the other', async (stage) => {
+scenario('each user receives LLM responses and news from one cell, even if the other fails', async (stage) => {
   const desk = new Desk(stage, {}, { secret: process.env.SECRET });
   const cells = [await startCell(stage, desk, 'cell-1'), await startCell(stage, desk, 'cell-2')];
   const source = recipe('pickCell')

@@ -42,7 +42,7 @@ async function assertLost(stage, node, before, detail) {
 }
 
 const publishing = {
-  async 'a token has its rights and no others'(stage, library) {
+  async 'a token has only its own permissions'(stage, library) {
     const node = await tenantNode(stage, { jwt: { audience: ['shop'] } });
     const settings = { secret, claims: { aud: 'shop' } };
     const job = await library([node], 'token', ['änn'], { settings, subscribe: ['{sub}/*'], end: 'änn/*' });
@@ -64,7 +64,7 @@ const publishing = {
     }
   },
 
-  async 'a publish whose answer is lost counts once'(stage, library) {
+  async 'a publish whose response is lost is delivered once'(stage, library) {
     const [a, b] = await stage.pair();
     const forgetful = await serve(stage, async (request, reply) => {
       await call(a, 'POST', request.url, { headers: request.headers, body: Buffer.concat(await request.toArray()) });
@@ -76,7 +76,7 @@ const publishing = {
     assert.deepEqual(await keptAt(b), ['<b>ü\n']);
   },
 
-  async 'Retry-After is obeyed, until patience is over'(stage, library) {
+  async 'Retry-After is obeyed until the retry timeout'(stage, library) {
     const times = [];
     const busy = await serve(stage, (_, reply) => {
       times.push(performance.now());
@@ -87,7 +87,7 @@ const publishing = {
     assert.ok(times[1] - times[0] > 950);
   },
 
-  async 'a batch beyond limits.body arrives in order, but for its wrong line'(stage, library) {
+  async 'a batch beyond limits.body arrives in order, except for its invalid line'(stage, library) {
     const node = await stage.node({ history: { max_events: 5000, max_bytes: '16MiB' } });
     const events = numbers(3000).map((data) =>
       data % 2 ? { channel: 'c', data } : { channel: 'x', text: 'ü'.repeat(900) },
@@ -119,7 +119,7 @@ const faults = {
 };
 
 const resuming = {
-  async 'a run goes on behind nginx while each node restarts'(stage, library) {
+  async 'a run continues behind nginx while each node restarts'(stage, library) {
     const nodes = await stage.pair();
     const run = await writing(stage, library, [await nginx(stage, nodes)], nodes[0]);
     for (const node of nodes) {
@@ -130,7 +130,7 @@ const resuming = {
     await assertWhole(stage, run, nodes[0]);
   },
 
-  async 'a run goes on behind nginx when its node is killed'(stage, library) {
+  async 'a run continues behind nginx when its node is killed'(stage, library) {
     const nodes = await stage.pair();
     const run = await writing(stage, library, [await nginx(stage, nodes)], nodes[0]);
     const [own, other] = (await runStateOf(nodes[0], 'c')).writer.node === 'a' ? nodes : nodes.toReversed();
@@ -139,7 +139,7 @@ const resuming = {
     await assertWhole(stage, run, other);
   },
 
-  async 'pieces that only a dead node had are sent again'(stage, library) {
+  async 'chunks that only a dead node had are sent again'(stage, library) {
     const { nodes, ways } = await relayNodes(stage, 2);
     const run = await writing(stage, library, nodes, nodes[1], { writerTimeout: 60 });
     ways[1].hold();
@@ -160,7 +160,7 @@ const resuming = {
     await assertWhole(stage, { source, job }, b);
   },
 
-  async 'a run is whole after seeded cuts'(stage, library) {
+  async 'a run is complete after seeded disconnects'(stage, library) {
     const { nodes } = await startCluster(stage, transports.redisBatches);
     const proxies = await Promise.all(nodes.map((node) => proxyTo(stage, node)));
     const run = await writing(stage, library, proxies, nodes[0], { writerTimeout: 60 });
@@ -226,7 +226,7 @@ const ending = {
     await (await library([b], 'write', ['c'], { source: new Counting() })).failure('Refused', /new=true/);
   },
 
-  async 'a source that fails ends its run as lost at once, behind its pieces'(stage, library) {
+  async 'a source that fails ends its run as lost at once, after its chunks'(stage, library) {
     for (const pieces of [[], ['one ', 'two']]) {
       const node = await stage.node();
       const source = [...pieces, { fails: 'the key is sk-123' }];
@@ -235,14 +235,14 @@ const ending = {
     }
   },
 
-  async 'the pieces of a source that fails are all stored, also at a slow rate'(stage, library) {
+  async 'the chunks of a source that fails are all stored, also at a slow rate'(stage, library) {
     const node = await stage.node({ limits: { publish_rate: 10 } });
     const source = [...numbers(35), { fails: 'at last' }];
     await (await library([node], 'write', ['c'], { source, format: 'json' })).failure('RangeError');
     await assertLost(stage, node, numbers(35).join(''), /RangeError/);
   },
 
-  async 'a run that is deleted while its writer is away is not written again'(stage, library) {
+  async 'a run that is deleted while its writer is disconnected is not written again'(stage, library) {
     const node = await stage.node();
     const proxy = await proxyTo(stage, node);
     const { source, job } = await writing(stage, library, [proxy], node, { writerTimeout: 60 });
@@ -304,7 +304,7 @@ ending["a filter's rejection is final, and the readers of a run do not see its r
 };
 
 const reading = {
-  async 'a pattern that gets less from earliest than is kept has one gap, also over a break'(stage, library) {
+  async 'a pattern that cannot replay all retained events has one gap, also after a reconnect'(stage, library) {
     const node = await stage.node({ history: { max_events: 2 } });
     const proxy = await proxyTo(stage, node);
     for (const n of numbers(5)) await publishAll(node, `/publish/p/${n}`, [n]);
@@ -318,7 +318,7 @@ const reading = {
     assert.deepEqual(got(), ['gap', '3', '4', '5']);
   },
 
-  async 'a reader is told a gap, also before its first event'(stage, library) {
+  async 'a reader receives a gap, also before its first event'(stage, library) {
     const node = await stage.node({ history: { max_events: 2 }, stream: { backlog_events: 1, retry: '100ms' } });
     const proxy = await proxyTo(stage, node);
     const job = await library([proxy], 'subscribe', ['c']);
@@ -391,7 +391,7 @@ export function playScenes(name, start) {
     scenario(`${name}: ${title}`, (stage) => scene(stage, libraryOf(stage, start), name), { seconds: 60 });
   }
   released(
-    `${name}: values and remove pass an older node by`,
+    `${name}: values and remove skip an older node`,
     (stage, release) => passOlderNode(stage, libraryOf(stage, start), release),
     { only: lastBeforeValues, seconds: 60 },
   );

@@ -107,7 +107,7 @@ const endings = [
 
 for (const [words, start, { text, piece }] of sdks) {
   scenario(
-    `${words}: a good end is passed over, and any other is an error`,
+    `${words}: a successful end is ignored, and any other end is an error`,
     async (stage) => {
       const node = await testNode(stage, {
         auth: ['jwt', 'open'],

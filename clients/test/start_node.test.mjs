@@ -15,7 +15,7 @@ const sources = join(root, 'packaging/npm');
 const byNode = { program: process.execPath, env: { SSE_BINARY: binary } };
 const isGone = async (url) => !(await fetch(url).catch(() => false));
 
-scenario('twenty nodes at once have a port each, and stop', async (stage) => {
+scenario('twenty concurrent nodes each get their own port, and can be stopped', async (stage) => {
   const nodes = await Promise.all(Array.from({ length: 20 }, () => testNode(stage)));
   assert.equal(new Set(nodes.map(({ url }) => url)).size, 20);
   await stage.subscribe(nodes[0], '/subscribe/news');
@@ -26,7 +26,7 @@ scenario('twenty nodes at once have a port each, and stop', async (stage) => {
   }
 });
 
-scenario("options count, nested or dotted, and the application's variables do not", async (stage) => {
+scenario("nested and dotted options apply, and the application's variables do not", async (stage) => {
   process.env.AUTH = 'of the application';
   stage.defer(() => delete process.env.AUTH);
   const options = { node: { name: 'mine' }, 'log.level': 'error', drain: { window: '1s' }, 'http.port': undefined };
@@ -35,7 +35,7 @@ scenario("options count, nested or dotted, and the application's variables do no
   assert.doesNotMatch(url, /:8080/);
 });
 
-test('a node that does not become ready is an error with its log', async () => {
+test('the error for a node that does not become ready contains its log', async () => {
   await assert.rejects(startNode({ history: { max_event: 2 } }), /status 78[^]*did you mean history\.max_events/);
   const waiting = { 'hosts.peers': ['127.0.0.1:1'], 'cluster.start_timeout': '1m', 'drain.flush': '0s' };
   await assert.rejects(startNode(waiting, { timeout: 500 }), /not ready after 500 ms/);
@@ -71,7 +71,7 @@ scenario('its node can reload', async (stage) => {
   await until('it has reloaded', () => node.log.includes('reloaded'));
 });
 
-test('the command does not start itself again and again if SSE_BINARY names it', async () => {
+test('the command does not start itself recursively if SSE_BINARY names it', async () => {
   const command = join(sources, 'command.js');
   const env = { SSE_BINARY: 'printenv' };
   assert.equal((await run([command, 'SSE_BINARY'], { ...byNode, env })).output, '');

@@ -10,7 +10,7 @@ const config = { channels: ['s/*', '__proto__'].map((match) => ({ match, latest:
 const valuesAt = async (node) => (await call(node, 'GET', '/values?match=s/*')).json().values;
 
 export const keeping = {
-  async 'values gives what was published and not removed'(stage, library) {
+  async 'values returns what was published and not removed'(stage, library) {
     const node = await tenantNode(stage, config);
     const start = (method, first, options) => library([node], method, [first], { settings: { secret }, ...options });
     const events = ['s/1', 's/ü ?', '__proto__'].map((channel) => ({ channel, data: 'ü' }));
@@ -21,7 +21,7 @@ export const keeping = {
     for (const method of ['values', 'remove']) await (await start(method, 'news')).failure('Refused', /latest/);
   },
 
-  async 'values asks again until an answer is whole, in which the last of two keys counts'(stage, library) {
+  async 'values retries a truncated response, and the last of two equal keys takes precedence'(stage, library) {
     const half = '{"reset":true,"values":{"a":"1","b":"1"';
     const answers = [
       (reply) => reply.writeHead(503).end(),
@@ -33,7 +33,7 @@ export const keeping = {
     assert.deepEqual(await (await library([node], 'values', [['a', 'b']])).result(), { b: '2' });
   },
 
-  async 'a removal whose answer is lost spares the value that came after it'(stage, library) {
+  async 'a removal whose response is lost does not remove a later value'(stage, library) {
     const [a, b] = await stage.pair(config);
     await publishAll(a, '/publish/s/1', [1]);
     const forgetful = await serve(stage, async ({ method, url, headers }, reply) => {

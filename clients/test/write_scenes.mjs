@@ -68,7 +68,7 @@ const previousRun = { detail: 'channel: it has ended; to begin it again, add ?ne
 const newRequired = { ...previousRun, code: 'new-required' };
 
 export const uploading = {
-  async 'a run goes on if a lagging node still has the previous run'(stage, library) {
+  async 'a run continues if a lagging node still has the previous run'(stage, library) {
     const node = await stage.node();
     const balancer = await conflictingBalancer(stage, node, [newRequired, previousRun]);
     await (await library([balancer], 'write', ['c'], { source: ['a', 'b'], writerTimeout: 60, new: true })).result();
@@ -119,7 +119,7 @@ export const uploading = {
     assert.ok(proxy.requests.every(({ body }) => body.length <= 1 << 20));
   },
 
-  async 'a run goes on when its open connections go silent'(stage, library) {
+  async 'a run continues when its open connections go silent'(stage, library) {
     const node = await stage.node();
     const proxy = await Proxy.to(node);
     stage.defer(() => proxy.close());

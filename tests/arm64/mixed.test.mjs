@@ -17,13 +17,13 @@ async function expectBoth(stage, node) {
   assert.deepEqual(events.map(({ data }) => JSON.parse(data)).sort(), ['€0', '€1']);
 }
 
-scenario('both are one cluster', async (stage) => {
+scenario('arm64 and native nodes form one cluster', async (stage) => {
   const nodes = await stage.pair({}, native);
   for (const [i, node] of nodes.entries()) await publish(node, `/publish/${channel}`, { data: `€${i}` });
   for (const node of nodes) await expectBoth(stage, node);
 });
 
-scenario('each reads what the other has stored', async (stage) => {
+scenario("arm64 and native nodes read each other's stored data", async (stage) => {
   const config = { transport: 'disk', disk: { path: folder(stage) } };
   for (const [i, options] of [native, {}].entries()) {
     const node = await stage.node(config, options);

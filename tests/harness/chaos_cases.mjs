@@ -56,7 +56,7 @@ export function chaos(plan) {
   const options = { seconds: (plan.seconds + 150) * patience, skip: missing() };
 
   scenario(
-    'whatever befalls nodes, subscribers that hop about miss nothing that history holds',
+    'under any node faults, subscribers that change nodes miss no retained event',
     async (stage) => {
       const { alone, ...evidence } = await live(stage, { publish: { wait: 'peers' } }, plan);
       const findings = checkHistory({ ...evidence, excused: excusedByIsolation(alone) });
@@ -66,7 +66,7 @@ export function chaos(plan) {
   );
 
   scenario(
-    'with hardly any history what subscribers miss is told to them',
+    'with a minimal history, subscribers receive a gap for the events that they miss',
     async (stage) => {
       const config = { publish: { wait: 'peers' }, history: { max_events: 60 }, stream: { backlog_events: 60 } };
       // A node that has dropped events may not know that the client had them.

@@ -129,7 +129,7 @@ export async function startExample(stage, name) {
 /** Starts an example as the manual does. Call this first, because it installs the example's dependencies. */
 export function exampleCase(name) {
   scenario(
-    `scripts/example ${name} answers, and shows another user nothing of it`,
+    `scripts/example ${name} responds, and hides the chat from another user`,
     async (stage) => {
       const { example, port } = await startExample(stage, name);
       for (const user of ['ann', 'bob']) {
@@ -153,7 +153,7 @@ export function chatCases(name) {
 
 function restartCase(name) {
   scenario(
-    `${name}: two tabs show an answer whole through a reload, restarts and crashes, until a stop`,
+    `${name}: two tabs show a complete response across a reload, restarts and crashes, until a stop`,
     async (stage) => {
       const { nodes, port, backend, tab } = await chatOf(stage, name);
       const other = await Tab.open(stage, port);
@@ -181,7 +181,7 @@ function restartCase(name) {
 
 function reloadCase(name) {
   scenario(
-    `${name}: an answer is whole and once after a reload just before its end, and after it`,
+    `${name}: a response appears exactly once after a reload just before its end, and after it`,
     async (stage) => {
       const { backend, tab } = await chatOf(stage, name);
       await tab.send('to 40');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { publish } from './http.mjs';
 import { freePort } from './node.mjs';
 import { linked } from './stage.mjs';
-import { gossips, startUnready, warns } from './told.mjs';
+import { gossips, startUnready, warns } from './warnings.mjs';
 import { until } from './wait.mjs';
 
 /** Nodes a and b of one name, b the younger: not ready, and both tell it. Where `mutual`, each lists the other. */

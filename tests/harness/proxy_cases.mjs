@@ -70,7 +70,7 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
   );
 
   scenario(
-    `${name} passes a body on as it grows, beyond the size of an event, and tells its writer of a stop`,
+    `${name} streams a request body beyond the event size limit, and reports a stop to its writer`,
     async (stage) => {
       const node = await stage.node();
       const front = await documented(stage, name, [node]);
@@ -109,7 +109,7 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
   );
 
   scenario(
-    `an idle stream lives on behind ${name}, as heartbeats are shorter than its time-outs`,
+    `an idle stream stays open behind ${name}, because heartbeats prevent its timeouts`,
     async (stage) => {
       const behind = async (heartbeat) => {
         const node = await stage.node({ stream: { heartbeat } });
@@ -164,7 +164,7 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
   );
 
   scenario(
-    `nobody gets a 5xx of ${name} while both nodes are restarted, one after the other`,
+    `${name} returns no 5xx during a rolling restart of both nodes`,
     async (stage) => {
       const nodes = await stage.pair({ drain: { delay: '2500ms', window: '1s' } });
       const front = await documented(stage, name, nodes);
@@ -197,7 +197,7 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
   );
 
   scenario(
-    `every client gets back in behind ${name} when a node crashes`,
+    `every client reconnects behind ${name} when a node crashes`,
     async (stage) => {
       const nodes = await stage.pair({ limits: { connections: 1000 } });
       const front = await documented(stage, name, nodes);
@@ -210,7 +210,7 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
   );
 
   scenario(
-    `behind ${name} a client's own address counts, whatever it says`,
+    `behind ${name}, a client cannot spoof its address`,
     async (stage) => {
       // One client sends a minute's share at once, and owes it: what do it and another one get next?
       const next = async (config) => {
@@ -232,7 +232,7 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
   );
 
   scenario(
-    `${name} carries a thousand streams, and publishes on connections that it keeps`,
+    `${name} carries a thousand streams, and publishes on keep-alive connections`,
     async (stage) => {
       const node = await stage.node({ limits: { connections: 5000 } });
       const front = await documented(stage, name, [node]);
@@ -263,7 +263,7 @@ export function proxyCases(name, { skip = missing, reloads = true, idles = true,
   );
 
   scenario(
-    `${name} keeps the relay of the nodes from strangers`,
+    `${name} blocks outside access to the relay protocol`,
     async (stage) => {
       const node = await stage.node();
       const front = await documented(stage, name, [node]);

@@ -19,7 +19,7 @@ const subscribers = async (node) => (await node.status()).totals.subscribers;
 export function tabsCases(name, browser) {
   const test = (what, body) => scenario(`${name}: ${what}`, body, options);
 
-  test('eight tabs get every event once, by one stream', async (stage) => {
+  test('eight tabs get every event once, over one stream', async (stage) => {
     const node = await stage.node(cors);
     const site = (await Site.open(stage)).from(node.port);
     const tabs = [];
@@ -33,7 +33,7 @@ export function tabsCases(name, browser) {
     for (const { events } of others) assert.deepEqual(events, first.events);
   });
 
-  test('when the tab that reads the stream is closed the others go on without loss', async (stage) => {
+  test('when the tab that reads the stream is closed the others continue without loss', async (stage) => {
     const node = await stage.node(cors);
     const site = (await Site.open(stage)).from(node.port);
     const tabs = [];
@@ -48,7 +48,7 @@ export function tabsCases(name, browser) {
     await until("only the last tab's stream is open", async () => (await subscribers(node)) === 1);
   });
 
-  test('a tab that is loaded anew goes on where it was, whichever reads the stream', async (stage) => {
+  test('a reloaded tab resumes, whichever tab reads the stream', async (stage) => {
     const node = await stage.node(cors);
     const site = (await Site.open(stage)).from(node.port);
     const [reading, other] = [await site.tab(browser), await site.tab(browser)];
@@ -76,7 +76,7 @@ export function tabsCases(name, browser) {
     await reading.gets([7]);
   });
 
-  test('a tab with a client id that is loaded anew gets what was for it meanwhile', async (stage) => {
+  test('a reloaded tab with a client ID receives the direct messages that it missed', async (stage) => {
     const node = await stage.node(cors);
     const site = (await Site.open(stage, { options: "{ client: 'me' }" })).from(node.port);
     const [reading, other] = [await site.tab(browser), await site.tab(browser)];
@@ -89,7 +89,7 @@ export function tabsCases(name, browser) {
     for (const tab of [reading, other]) await tab.gets([1, 2]);
   });
 
-  test('a gap is told to every tab', async (stage) => {
+  test('every tab receives a gap', async (stage) => {
     const node = await stage.node({ ...cors, http: { ...cors.http, port: await freePort() } });
     const site = (await Site.open(stage)).from(node.port);
     const tabs = [await site.tab(browser), await site.tab(browser)];
@@ -104,7 +104,7 @@ export function tabsCases(name, browser) {
     for (const tab of tabs) await tab.gets([1, 'gap', 2]);
   });
 
-  test('a stream that broke goes on where it was', async (stage) => {
+  test('a broken stream resumes from its position', async (stage) => {
     const node = await stage.node(cors);
     const proxy = await Proxy.to(node);
     stage.defer(() => proxy.close());
@@ -119,7 +119,7 @@ export function tabsCases(name, browser) {
     for (const tab of tabs) await tab.gets([1, 2, 3]);
   });
 
-  test('a tab takes over from one that does not answer, and nobody misses anything', async (stage) => {
+  test('a tab takes over from an unresponsive one, and no event is missed', async (stage) => {
     const node = await stage.node(cors);
     const site = (await Site.open(stage)).from(node.port);
     const hanging = await site.tab(browser);
@@ -166,7 +166,7 @@ export function tabsCases(name, browser) {
     assert.ok(!node.log.includes(long));
   });
 
-  test('tokens that live shorter than the warning are not renewed all the time', async (stage) => {
+  test('tokens with a lifetime below the expiry warning are not renewed in a loop', async (stage) => {
     const jwt = await Signer.make('HS256', undefined, { secret });
     const site = await Site.open(stage, { options: byToken });
     const http = { cors: { enabled: true, origins: [site.origin] } };
@@ -178,7 +178,7 @@ export function tabsCases(name, browser) {
     assert.equal(site.asked, 2);
   });
 
-  test('a refusal is told with its reason', async (stage) => {
+  test('a rejection is reported with its reason', async (stage) => {
     const site = await Site.open(stage, { options: "{ token: 'sse_bad' }" });
     const file = new TokenFile(stage, await newToken({ subscribe: '*' }));
     const node = await stage.node({ ...cors, auth: ['token', 'open'], token: { file: file.path } });

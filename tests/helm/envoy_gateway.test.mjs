@@ -37,7 +37,7 @@ const leaves = (value, path = []) =>
     ? Object.entries(value).flatMap(([key, inside]) => leaves(inside, [...path, key]))
     : [[path.join('.'), value]];
 
-test('the policy for Envoy Gateway has fields that it knows, and names the route of the chart', () => {
+test('the policy for Envoy Gateway has only valid fields, and names the route of the chart', () => {
   assert.deepEqual([apiVersion, kind], ['gateway.envoyproxy.io/v1alpha1', 'BackendTrafficPolicy']);
   const { targetRefs, ...settings } = spec;
   for (const [path, value] of leaves(settings)) assert.ok(fields[path]?.(value), `${path}: ${value}`);
@@ -114,13 +114,13 @@ async function refusedAfterCrash(stage, policy) {
 const options = { skip: missingOf('envoy'), seconds: 60 };
 
 scenario(
-  'with its policy, Envoy Gateway brings every client back after a crash',
+  'with its policy, Envoy Gateway lets every client reconnect after a crash',
   async (stage) => assert.deepEqual(await refusedAfterCrash(stage, spec), []),
   options,
 );
 
 scenario(
-  'without a policy, Envoy Gateway refuses clients that come back after a crash',
+  'without a policy, Envoy Gateway rejects clients that reconnect after a crash',
   async (stage) => assert.ok((await refusedAfterCrash(stage, {})).length >= 20),
   options,
 );

@@ -23,14 +23,14 @@ test('disk has a volume that outlives the release, mounted where the node writes
   assert.equal(mount.readOnly, undefined);
 });
 
-test('disk needs no other node: nothing of gossip is there', () => {
+test('disk renders no gossip settings', () => {
   const objects = render(disk());
   const { discovery, gossip, hosts } = configOf(objects);
   assert.deepEqual([discovery, gossip, hosts], [['hosts'], undefined, undefined]);
   assert.doesNotMatch(JSON.stringify(objects), /gossip|42000/i);
 });
 
-test('disk takes a claim of yours, a class, or a volume that goes with the pod', () => {
+test('disk accepts an existing claim, a storage class or an ephemeral volume', () => {
   const own = render(disk({ persistence: { existingClaim: 'mine' } }));
   assert.deepEqual(claims(own), []);
   assert.deepEqual(volumeOf(own).persistentVolumeClaim, { claimName: 'mine' });
@@ -58,7 +58,7 @@ const upgraded = (from, to) =>
     async (cluster) => render(to, ...cluster, '--is-upgrade'),
   );
 
-test('another transport needs a planned gap where there are several pods', async () => {
+test('changing the transport of several pods requires planned downtime', async () => {
   const said = /config\.transport: .*relay .*disk .*downtime/;
   await assert.rejects(upgraded({}, disk()), said);
   assert.ok(await upgraded({}, disk({ allowSplit: true })));
@@ -89,7 +89,7 @@ test('disk.max_bytes is checked like disk.max_size', () => {
   assert.throws(withLimits({ max_bytes: '1GiB', max_size: '1GiB' }), /remove one of them/);
 });
 
-test('pods of an upgrade keep their events in one place', async () => {
+test('old and new pods must use the same storage during an upgrade', async () => {
   const before = nats('a:1', 'b:1');
   assert.ok(await upgraded(before, nats('b:1', 'c:1')));
   await assert.rejects(upgraded(before, nats('c:1')), /config\.nats\.servers: .*c:1.*a:1, b:1/);
@@ -103,7 +103,7 @@ for (const [transport, port] of [
   ['nats', 4222],
   ['redis', 6379],
 ]) {
-  test(`a server of ${transport} comes with the chart, for its nodes alone`, () => {
+  test(`the chart includes a ${transport} server that only its nodes can reach`, () => {
     const objects = render({ config: { transport }, engine: { enabled: true } });
     const name = `my-sse-cluster-${transport}`;
     assert.deepEqual(configOf(objects)[transport].servers, [`${name}:${port}`]);
@@ -128,7 +128,7 @@ for (const [transport, port] of [
   });
 }
 
-test('nodes reach the server that comes with the chart where they may reach nothing else', () => {
+test('egress rules allow the nodes to reach the bundled server', () => {
   const networkPolicy = { egress: { enabled: true } };
   const objects = render({ config: { transport: 'nats' }, engine: { enabled: true }, networkPolicy });
   const { egress } = only(objects, 'NetworkPolicy', 'my-sse-cluster').spec;
@@ -137,7 +137,7 @@ test('nodes reach the server that comes with the chart where they may reach noth
   assert.deepEqual(rule, { to: [{ podSelector: selector }], ports: [{ port: 4222, protocol: 'TCP' }] });
 });
 
-test('without such a transport there is neither volume nor server', () => {
+test('without a persistent transport there is neither volume nor server', () => {
   const objects = render({});
   assert.deepEqual(render({ persistence: { size: '9Gi' }, engine: { image: 'a' } }), objects);
   assert.doesNotMatch(JSON.stringify(objects), /PersistentVolumeClaim|engine|events/);
@@ -150,13 +150,13 @@ refused({
   ],
   'durable with the relay': [{ config: { protocol: ['durable'] } }, /config\.protocol: durable .*nats or redis/],
   'an autoscaler with disk': [disk({ autoscaling: { enabled: true } }), /autoscaling\.enabled: .*disk/],
-  'disk that looks for others': [disk({ config: { discovery: 'dns' } }), /config\.discovery: .*disk.* dns /],
+  'disk with discovery': [disk({ config: { discovery: 'dns' } }), /config\.discovery: .*disk.* dns /],
   'disk that names others': [
     disk({ config: { gossip: { hosts: ['a'] }, hosts: { peers: ['a:1'] } } }),
     /config\.gossip\.hosts: .*disk[^]*config\.hosts\.peers: /,
   ],
-  'a folder of yours for disk': [disk({ config: { disk: { path: '/a' } } }), /config\.disk\.path: .*existingClaim/],
-  'a folder by a variable': [
+  'a custom directory for disk': [disk({ config: { disk: { path: '/a' } } }), /config\.disk\.path: .*existingClaim/],
+  'a directory in a variable': [
     disk({ extraEnv: [{ name: 'DISK_PATH', value: '/a' }] }),
     /extraEnv: DISK_PATH .*override/,
   ],
@@ -169,16 +169,16 @@ refused({
     { config: { transport: 'nats' } },
     /config\.nats\.servers: .*\[nats\.example\.org:4222\].*engine\.enabled: true/,
   ],
-  'servers of yours and of the chart': [
+  'both external and bundled servers': [
     { ...nats('a:1'), engine: { enabled: true } },
     /engine\.enabled: config\.nats .*own servers/,
   ],
-  'a server that no transport asks for': [{ engine: { enabled: true } }, /engine\.enabled: .*: relay /],
+  'a server that no transport uses': [{ engine: { enabled: true } }, /engine\.enabled: .*: relay /],
   'more events than the Redis of the chart has room for': [
     shared('redis', { max_bytes: '1GiB' }, { engine: { enabled: true } }),
     /config\.redis\.max_bytes: .*409MiB of events, got 1GiB[^]*persistence\.size: .*at least 3136Mi/,
   ],
-  'servers that rules keep out of reach': [
+  'servers that egress rules block': [
     { ...nats('a:1'), networkPolicy: { egress: { enabled: true } } },
     /networkPolicy\.egress\.extra: .*config\.nats\.servers/,
   ],
@@ -189,7 +189,7 @@ refused({
       return [`${key} in the ConfigMap`, [shared(transport, { servers: ['a:1'], [name]: 'x' }), said]];
     }),
   ),
-  'a server of nats that is none': [nats('http://a'), /config\.nats\.servers: expected host:port.*"http:\/\/a"/],
+  'an invalid NATS address': [nats('http://a'), /config\.nats\.servers: expected host:port.*"http:\/\/a"/],
   'a stream with a dot': [shared('nats', { servers: ['a:1'], stream: 'a.b' }), /config\.nats\.stream: .*"a\.b"/],
   'a sentinel without a port': [shared('redis', { sentinels: ['a'] }), /config\.redis\.sentinels: .*"a"/],
   'a prefix with braces': [shared('redis', { servers: ['a:1'], prefix: '{a}' }), /config\.redis\.prefix: .*braces/],
@@ -202,11 +202,11 @@ unshapely({
 });
 
 taken({
-  'servers by TLS, by addresses, and by a variable': {
+  'servers with TLS, as addresses, and in a variable': {
     ...shared('nats', { servers: 'tls://a.b,[::1]:4222,10.0.0.1', stream: 'a-b_1' }),
     extraEnv: [{ name: 'NATS_PASSWORD', valueFrom: { secretKeyRef: { name: 'nats', key: 'password' } } }],
   },
-  'servers by a variable alone': {
+  'servers only in a variable': {
     config: { transport: 'redis' },
     extraEnv: [{ name: 'REDIS_SERVERS', value: 'a:6379' }],
   },

@@ -54,7 +54,7 @@ for (const [name, env, image, load] of [
   });
 }
 
-test('what is missing is said before anything is built', async () => {
+test('missing prerequisites are reported before anything is built', async () => {
   const here = { CONTEXT: 'kind-try' };
   for (const [env, without, expected] of [
     [here, ['kubectl'], /kubectl is missing; install it: https:/],
@@ -74,7 +74,7 @@ test('what is missing is said before anything is built', async () => {
   assert.match((await kube(here, ['--namespace', 'demo'])).stderr, /expected the name of the release first/);
 });
 
-test('a release that does not get ready is told, with where to look', async () => {
+test('a release that does not become ready is reported with diagnostic commands', async () => {
   const { status, stderr } = await kube({ CONTEXT: 'kind-try', REFUSED: '1' });
   assert.equal(status, 1);
   assert.match(stderr, /not ready; .*\n.*kubectl get events .*\n.*app\.kubernetes\.io\/instance=my-sse-cluster/);

@@ -46,7 +46,7 @@ byBoth('a new installation has an autoscaler that counts cores, and keeps it', a
   assert.deepEqual(await release.autoscaler(), { ...autoscaler, minReplicas: 12, maxReplicas: 12 });
 });
 
-byBoth('the notes of a new installation wait for all nodes, and tell what will not work', async (release) => {
+byBoth('the notes of a new installation wait for all nodes, and say what will not work', async (release) => {
   const said = release.install({ config: { drain: { delay: '60s' } } });
   assert.match(said, /^ {2}kubectl wait statefulset\/my-sse-cluster --for=jsonpath='{\.status\.readyReplicas}'=3 /m);
   assert.match(said, /NOTE: this cluster has no metrics server/);
@@ -56,7 +56,7 @@ byBoth('the notes of a new installation wait for all nodes, and tell what will n
   assert.doesNotMatch(again, /also pass --timeout \d+m/);
 });
 
-byBoth('one node, or an autoscaler that is refused, stays without', async (release) => {
+byBoth('no autoscaler is created for a single node, or if it is disabled', async (release) => {
   release.install({ replicaCount: 1 });
   assert.equal(await release.autoscaler(), undefined);
   release.upgrade({ replicaCount: 3 });
@@ -90,7 +90,7 @@ for (const [name, values, more] of [
     }));
 }
 
-byBoth('an upgrade goes through after `kubectl scale`', async (release, keeps) => {
+byBoth('an upgrade succeeds after `kubectl scale`', async (release, keeps) => {
   const fixed = { autoscaling: { enabled: false } };
   release.install(fixed);
   for (const count of [0, 5]) {
@@ -124,7 +124,7 @@ byBoth('the events of transport disk outlive the release, and the next one of it
   assert.equal(await claim(), first, 'nor does another transport delete it');
 });
 
-byBoth('a planned gap: scaled to 0, upgraded, scaled up', async (release) => {
+byBoth('a release can be scaled to 0, upgraded and scaled up again', async (release) => {
   release.install();
   await release.scale(3, controller);
   await release.scale(0);
@@ -136,7 +136,7 @@ byBoth('a planned gap: scaled to 0, upgraded, scaled up', async (release) => {
   assert.equal(await release.pods(), 3);
 });
 
-byBoth('an autoscaler that comes later starts from the pods that there are', async (release, refuses) => {
+byBoth('an autoscaler that is added later starts from the current number of pods', async (release, refuses) => {
   release.install({ autoscaling: { enabled: false }, replicaCount: 5 });
   release.upgrade(scaled());
   assert.equal(await release.pods(), 5);
@@ -159,7 +159,7 @@ byBoth('a rollback brings back the autoscaler', async (release) => {
   assert.deepEqual(await release.autoscaler(), before);
 });
 
-byBoth('the commands by which the notes mend a missing image do so', async (release) => {
+byBoth('the commands in the notes fix a missing image', async (release) => {
   const said = release.install();
   const [first] = said.split('NOTES:\n')[1].split('\n');
   assert.match(first, /^No pod can start yet, unless each host has the image sse-cluster:\d/);

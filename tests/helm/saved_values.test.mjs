@@ -7,7 +7,7 @@ import { ways } from '../harness/saved.mjs';
 import { ready, render, withFolder } from './chart.mjs';
 
 for (const [way, save] of Object.entries(ways)) {
-  test(`each ready-made value file gives the same objects ${way}`, () =>
+  test(`each sample values file renders the same objects ${way}`, () =>
     withFolder((folder) => {
       const file = join(folder, 'values.yaml');
       for (const path of ready) {

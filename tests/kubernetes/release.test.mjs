@@ -80,7 +80,7 @@ test('right after an installation `helm test` passes, and the command of the not
   assert.equal(await known('.status.readyReplicas', set), '3');
 });
 
-test('an upgrade that gives the objects other names is refused, and the nodes stay', async () => {
+test('an upgrade that renames the objects is rejected, and the nodes keep running', async () => {
   const before = await pods();
   for (const value of ['nameOverride', 'fullnameOverride'])
     await assert.rejects(helm('upgrade', ...values('1'), '--set', `${value}=foo`), /would be replaced by a new, empty/);
@@ -119,7 +119,7 @@ test('a node that is killed comes back, and its subscribers know what they misse
     await kubectl('wait', 'pod', pod, '--for=condition=Ready', '--timeout=1m');
   }));
 
-test('fewer nodes and more again lose no event', async () => {
+test('scaling down and up loses no event', async () => {
   await scaled(5);
   const { gaps } = await withStreams('scale', async () => {
     await scaled(3);

@@ -31,7 +31,7 @@ async function newUser(stage) {
   return user;
 }
 
-scenario('it installs a node that delivers an event, and again while that runs', async (stage) => {
+scenario('the script installs a working node, and can reinstall while it runs', async (stage) => {
   const user = await newUser(stage);
   const begin = performance.now();
   assert.match((await user.install()).output, /\.local\/bin\/sse-cluster" dev/);
@@ -51,7 +51,7 @@ scenario('a folder may have any name', async (stage) => {
   await deliversEvent(stage, await user.dev(name));
 });
 
-scenario('after a download that is wrong, the old installation is as it was', async (stage) => {
+scenario('a corrupt download leaves the old installation unchanged', async (stage) => {
   const user = await newUser(stage);
   await user.install();
   const installed = join(user.home, '.local/opt');
@@ -71,7 +71,7 @@ scenario('after a download that is wrong, the old installation is as it was', as
   }
 });
 
-scenario('it refuses a folder that is not its own to change', async (stage) => {
+scenario('the script does not modify a directory that it did not create', async (stage) => {
   const user = await newUser(stage);
   assert.match((await user.install('--prefix', '/usr')).stderr, /expected a writable folder/);
   mkdirSync(join(user.home, 'opt/sse-cluster'), { recursive: true });
@@ -79,7 +79,7 @@ scenario('it refuses a folder that is not its own to change', async (stage) => {
   assert.match((await user.install('--prefix', '.')).stderr, /is not an sse-cluster installation/);
 });
 
-scenario('it leaves a command alone that was installed in another way', async (stage) => {
+scenario('the script does not replace a command that was installed in another way', async (stage) => {
   const user = await newUser(stage);
   const command = join(user.home, 'bin/sse-cluster');
   mkdirSync(join(user.home, 'bin'));
@@ -89,7 +89,7 @@ scenario('it leaves a command alone that was installed in another way', async (s
   assert.equal(readFileSync(command, 'utf8'), 'by pip');
 });
 
-scenario('it has a help, and installs from a folder', async (stage) => {
+scenario('the script prints its help, and installs from a directory', async (stage) => {
   const user = await newUser(stage);
   assert.match((await user.install('--help')).stdout, /^usage: /);
   for (const name of ['SHA256SUMS', basename(tarball())]) copyFileSync(join(dist, name), join(user.home, name));
@@ -98,7 +98,7 @@ scenario('it has a help, and installs from a folder', async (stage) => {
 });
 
 for (const [system, processor] of Object.entries({ Darwin: 'x86_64', Linux: 'riscv64' })) {
-  scenario(`${system} on ${processor} gets the line for Docker`, async (stage) => {
+  scenario(`${system} on ${processor} gets the Docker command`, async (stage) => {
     const user = await newUser(stage);
     const uname = `#!/bin/sh\n[ "$1" = -s ] && echo ${system} || echo ${processor}\n`;
     writeFileSync(join(user.home, 'uname'), uname, { mode: 0o755 });

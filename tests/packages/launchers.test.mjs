@@ -76,7 +76,7 @@ scenario(
 );
 
 scenario(
-  'a project has startNode() and the command, and is told when there is no build',
+  'a project has startNode() and the command, and gets an error if there is no build',
   async (stage) => {
     const { cwd, type, succeeds } = emptyHome(stage, { 'package.json': '{}', 'a.test.mjs': example('startNode') });
     await succeeds(`npm install --ignore-scripts '${forNpm}' '${released(/^sse-cluster-npm-/)}'`);
@@ -98,7 +98,7 @@ scenario(
 
 for (const platform of ['macosx_14_0_arm64', 'win_amd64', 'musllinux_1_2_x86_64', 'manylinux_2_28_x86_64']) {
   scenario(
-    `on ${platform} pip takes a wheel that gives the line for Docker`,
+    `on ${platform} pip installs a wheel that prints the Docker command`,
     async (stage) => {
       const { type, succeeds } = emptyHome(stage);
       await succeeds(`pip install --target . --no-deps --platform ${platform} -f '${dist}' sse-cluster-server`);

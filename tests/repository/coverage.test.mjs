@@ -27,7 +27,7 @@ test('lines are counted for each module and plugin, and in total', () => {
   ]);
 });
 
-test('an uncovered piece continues across comments, and ends at a covered line or with its file', () => {
+test('an uncovered range continues across comments, and ends at a covered line or with its file', () => {
   assert.deepEqual(uncoveredPieces(files), [
     { path: 'core/api/publish/batch.cc', first: 4, last: 10, lines: 3 },
     { path: 'core/api/routes.cc', first: 1, last: 2, lines: 2 },

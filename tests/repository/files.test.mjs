@@ -43,12 +43,12 @@ test('a file begins with the class that it is named for', () => {
   assert.deepEqual(problems, [], report(problems));
 });
 
-test('a class stands in one source', () => {
+test('each class is defined in one source file', () => {
   const problems = spread(sources).map(({ name, paths }) => `${name} is in ${paths.join(', ')}`);
   assert.deepEqual(problems, [], report(problems));
 });
 
-test('no more classes have friends', () => {
+test('no additional class declares friends', () => {
   const allowed = [
     'core/channel/entry.h',
     'core/http/router.h',

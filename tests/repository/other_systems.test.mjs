@@ -71,7 +71,7 @@ test('without apt it names all libraries that are missing, and no other', (t) =>
   assert.match(output, /libraries are missing:\s+Poco, with Foundation and Net\s+prometheus-cpp\s+Install them/);
 });
 
-test('without apt and without the library of a plugin it goes on', async (t) => {
+test("without apt, the build continues if a plugin's library is missing", async (t) => {
   const folder = checkout(t);
   const PATH = programs(t, { instead: { cmake: cmakeWithout('SQLiteCpp') } });
   const build = (files, variables) => {
@@ -101,7 +101,7 @@ test('without apt and without the library of a plugin it goes on', async (t) => 
     }
   });
 
-  await t.test('a release insists on all plugins', () => {
+  await t.test('a release requires all plugins', () => {
     const { status, output } = run(folder, ['cmake', '--preset', 'test', '-DSSE_ALL_PLUGINS=ON'], { PATH });
     assert.equal(status, 1);
     assert.match(output, /transport\/disk: expected the library SQLiteCpp, found none/);
@@ -125,7 +125,7 @@ test('scripts/build names the packages that its configuration needs, and no othe
   assert.deepEqual(added, ['libhiredis-dev']);
 });
 
-test('a clone on Windows keeps its line ends', (t) => {
+test('a clone on Windows keeps its line endings', (t) => {
   const folder = folderOf(t);
   const paths = ['scripts/run', 'scripts/packages', 'Dockerfile'];
   execFileSync('git', ['-c', 'core.autocrlf=true', 'checkout-index', `--prefix=${folder}/`, ...paths], { cwd: root });

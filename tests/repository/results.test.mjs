@@ -67,7 +67,7 @@ test('a failed test is named, and later suites still run', (t) => {
 const unsound = {
   'has no test': '',
   'ends in the middle': `test('a', () => process.exit(0)); test('b', () => {});`,
-  'ends behind a test that has passed': `test('a', () => {});
+  'exits after a test that has passed': `test('a', () => {});
     test('b', () => new Promise(() => setTimeout(() => process.exit(0), 200))); test('c', () => {});`,
   'fails a test that it has skipped': `test('a', () => {}); test('b', (t) => { t.skip('why'); throw 1; });`,
   'fails a test that is to do': `test('a', () => {}); test('b', { todo: true }, () => { throw 1; });`,
@@ -83,7 +83,7 @@ const outcomes = {
   'a program that finds no test has failed': [`run_file a ${doctest(0)}`, '1 passed, 1 failed'],
   'a suite that runs no test has failed': ['true', '1 passed, 1 failed'],
   'a suite whose build breaks has failed': ['run_file a true; false', '2 passed, 1 failed'],
-  'a step that fails counts though the suite goes on': ['step false; run_file a true', '2 passed, 1 failed'],
+  'a step that fails counts though the suite continues': ['step false; run_file a true', '2 passed, 1 failed'],
   'a failure counts though its suite ends well': ['run_file a false; run_file b true', '2 passed, 1 failed'],
 };
 for (const [name, [first, expected]] of Object.entries(outcomes)) {

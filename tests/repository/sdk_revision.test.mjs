@@ -60,7 +60,7 @@ test('no row has changed since it was committed', () => {
   }
 });
 
-test('comments and white space are no change of a header, but all else is', () => {
+test('every change to a header counts, except for comments and white space', () => {
   const header = 'struct A {\n  virtual void run(int most = 1\'000);  ///< runs\n  const char* url = "a:// b";\n};\n';
   const same = (from, to) => codeOf(header.replace(from, to)) === codeOf(header);
   assert.ok(same('///< runs', '/* starts */'));

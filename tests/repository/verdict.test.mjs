@@ -7,7 +7,7 @@ import { estimate, pairs, verdict, worst } from '../../scripts/lib/verdict.mjs';
 const around = (ratio, noise) => Array.from({ length: pairs }, (_, at) => ratio * (1 + (noise * (at - 4)) / 4));
 const wordOf = (ratios) => verdict(estimate(ratios));
 
-test('the verdict is about 2 %, as far as the noise lets it tell', () => {
+test('the verdict has a threshold of 2%, and is inconclusive if there is too much noise', () => {
   assert.equal(wordOf(around(1, 0.01)), 'same');
   assert.equal(wordOf(around(1.01, 0.01)), 'same');
   assert.equal(wordOf(around(1.05, 0.01)), 'slower');
@@ -17,12 +17,12 @@ test('the verdict is about 2 %, as far as the noise lets it tell', () => {
   assert.equal(wordOf(around(1.05, 0.1)), 'cannot tell');
 });
 
-test('one wild pair does not change it', () => {
+test('one outlier does not change the verdict', () => {
   assert.equal(wordOf([...around(1, 0.01).slice(1), 3]), 'same');
   assert.equal(wordOf([...around(1.05, 0.01).slice(1), 0.3]), 'slower');
 });
 
-test('the interval holds the true ratio in 96 % of all cases', () => {
+test('the interval contains the true ratio in 96 % of all cases', () => {
   // Noise that meets both versions alike has either sign as often: these are all the cases there are for nine sizes.
   const cases = 2 ** pairs;
   let held = 0;
@@ -34,7 +34,7 @@ test('the interval holds the true ratio in 96 % of all cases', () => {
   assert.ok(held / cases > 0.95 && held / cases < 0.97, `${held} of ${cases}`);
 });
 
-test('all rows together are as slow as the slowest', () => {
+test('the slowest row determines the overall verdict', () => {
   assert.equal(worst(['same', 'slower', 'cannot tell']), 'slower');
   assert.equal(worst(['same', 'cannot tell', 'faster']), 'cannot tell');
   assert.equal(worst(['faster', 'same']), 'same');

@@ -29,8 +29,8 @@ const rules = {
     'true',
   ],
   'a node that is behind ends nothing': ['log', 'replica/lost_writers.cc', '!appender_.shared().hasLog()', 'true'],
-  'a node that is behind refuses no writer': ['log', 'publish/writer.cc', 'std::exchange(caught_up_, true)', 'true'],
-  'a writer that its own key has ousted tries again': [
+  'a node that is behind rejects no writer': ['log', 'publish/writer.cc', 'std::exchange(caught_up_, true)', 'true'],
+  'a writer that its own key has displaced retries': [
     'log',
     'publish/writer.cc',
     'tryAgain("channel: another request',
@@ -79,7 +79,7 @@ const rules = {
     ' || channels.isLostInHole(*start.after)',
     '',
   ],
-  'a body goes on by its bytes': ['relay', 'channel/runs/mark_intake.cc', 'if (rest) entry = rest;', ''],
+  'a body continues by byte offset': ['relay', 'channel/runs/mark_intake.cc', 'if (rest) entry = rest;', ''],
   'another body has to fit': ['relay', 'channel/runs/relay_rules.cc', '.gap = !fits}', '.gap = false}'],
   'a body that loses becomes a gap': [
     'relay',

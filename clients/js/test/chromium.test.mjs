@@ -19,7 +19,7 @@ const test = (what, body) => scenario(what, body, { seconds: 90 });
 const holds = (page, condition) => until(condition, () => page.evaluate(condition), 20000);
 after(() => chromium.quit());
 
-test('a frozen tab passes the turn on, and has missed nothing when it resumes', async (stage) => {
+test('a frozen tab hands the stream to another tab, and has missed nothing when it resumes', async (stage) => {
   const node = await stage.node(cors);
   const site = (await Site.open(stage)).from(node.port);
   const [behind, front] = [await site.tab(chromium), await site.tab(chromium)];
@@ -36,7 +36,7 @@ test('a frozen tab passes the turn on, and has missed nothing when it resumes', 
   for (const tab of [front, behind]) await tab.gets([1, 2]);
 });
 
-test('after a reload a run is read from its beginning, and another channel from where it was', async (stage) => {
+test('after a reload, a run is read from its beginning, and other channels resume', async (stage) => {
   const node = await stage.node(cors);
   const site = (await Site.open(stage, { channels: ['news', 'run'] })).from(node.port);
   const writer = await Writer.begun(stage, node, 'run', ['--format', 'lines']);
@@ -62,7 +62,7 @@ async function pageAt(stage, node) {
 
 const signIn = (page, token) => page.evaluate(`document.cookie = 'access_token=${token}; max-age=${token ? 600 : 0}'`);
 
-test("the next user does not read by the stream of the last one's tab", async (stage) => {
+test("a new user does not share the stream of the previous user's tab", async (stage) => {
   const { node, tokenOf, backend } = await nodeWithUsers(stage);
   const [left, used] = [await pageAt(stage, node), await pageAt(stage, node)];
   const script = `import('/events.js').then(({ subscribe }) => {
@@ -84,7 +84,7 @@ test("the next user does not read by the stream of the last one's tab", async (s
   }
 });
 
-test('behind a proxy that holds streams back, more subscriptions than connections outlive a reload', async (stage) => {
+test('behind a buffering proxy, more subscriptions than connections survive a reload', async (stage) => {
   const node = await stage.node();
   const page = await pageAt(stage, await proxyTo(stage, [node], 'all'));
   for (const data of [1, 2]) {
@@ -127,7 +127,7 @@ async function reactPage(stage, { node, backend }) {
   };
 }
 
-test("React's hook doubles nothing when its token changes or <Activity> hides it", async (stage) => {
+test("React's hook duplicates no events when its token changes or <Activity> hides it", async (stage) => {
   const users = await nodeWithUsers(stage);
   const { page, show, write } = await reactPage(stage, users);
   await write('a');

@@ -8,7 +8,7 @@ import { nodeWithUsers } from './users.mjs';
 import { watch } from './watch.mjs';
 
 describe('a subscription', { concurrency: 4 }, () => {
-  scenario('does not read by the token of another one, whether it begins with that or later', async (stage) => {
+  scenario('cannot use the token of another subscription, whichever starts first', async (stage) => {
     const { node, tokenOf, backend } = await nodeWithUsers(stage);
     const tokens = [await tokenOf('ann'), await tokenOf('bob')];
     const [ann, bob] = tokens.map((token) => watch(stage, node, 'user-ann', { token }));
@@ -20,7 +20,7 @@ describe('a subscription', { concurrency: 4 }, () => {
     await Promise.all([ann.gets([1]), bob.gets([]), nobody.gets([])]);
   });
 
-  scenario('gets nothing after its token has expired, though the shared stream goes on', async (stage) => {
+  scenario('receives nothing after its token has expired, although the shared stream continues', async (stage) => {
     const { node, tokenOf, backend } = await nodeWithUsers(stage);
     const long = await watch(stage, node, 'user-ann', { token: await tokenOf('ann') }).opened();
     const short = await watch(stage, node, 'user-ann', { token: await tokenOf('ann', 4) }).opened();
@@ -31,7 +31,7 @@ describe('a subscription', { concurrency: 4 }, () => {
     await Promise.all([long.gets([1]), short.gets([])]);
   });
 
-  scenario("of a public channel gets no event that is restricted to another one's user", async (stage) => {
+  scenario("to a public channel receives no event that is restricted to another subscription's user", async (stage) => {
     const { node, tokenOf, backend } = await nodeWithUsers(stage);
     const ann = await watch(stage, node, ['news', 'user-ann'], { token: await tokenOf('ann') }).opened();
     const guest = await watch(stage, node, 'news').opened();
@@ -52,7 +52,7 @@ describe('a subscription', { concurrency: 4 }, () => {
     assert.equal(own.length, 0, 'events that are not restricted take no request');
   });
 
-  scenario('that gets no token holds up no other, and goes on once it gets one', async (stage) => {
+  scenario('that has no token blocks no other subscription, and continues once it has one', async (stage) => {
     const { node, tokenOf, backend } = await nodeWithUsers(stage);
     let isSignedIn = false;
     const token = () => (isSignedIn ? tokenOf('ann') : Promise.reject(new Error('signed out')));

@@ -31,7 +31,7 @@ const rows = [
 ];
 
 for (const [what, text, wanted] of rows) {
-  test(`wherever the text is cut, ${what}`, () => {
+  test(`wherever the text is split, ${what}`, () => {
     const events = wanted.map((event) => (typeof event === 'string' ? ['', 'message', event] : event));
     for (let i = 0; i <= text.length; i += 1) {
       for (let j = i; j <= text.length; j += 1) {
@@ -42,14 +42,14 @@ for (const [what, text, wanted] of rows) {
   });
 }
 
-test('the parser knows id and retry, also without an event', () => {
+test('the parser reports id and retry, also without an event', () => {
   assert.deepEqual(parsed(['id: 5\nretry: 70\n\n']), { events: [], id: '5', retry: 70 });
   assert.equal(parsed(['retry: 7s\n\n']).retry, null);
   assert.equal(parsed(['id: 5\n']).id, '', 'a block that is not ended counts for nothing');
   assert.equal(parsed(['data: 1\n\n'], { lastId: '4' }).id, '4');
 });
 
-test('long lines and events are cut where that is wanted, and told to be', () => {
+test('long lines and events are truncated on request, and marked as truncated', () => {
   const parser = new EventParser({ most: 10 });
   const events = [];
   for (const piece of [`data: ${'x'.repeat(50)}`, 'y'.repeat(50), '\n\ndata: 1\n\n', 'data: 1234\n'.repeat(9), '\n'])

@@ -13,7 +13,7 @@ const quick = { stream: { retry: '100ms' } };
 
 describe('behind a proxy', { concurrency: 4 }, () => {
   for (const status of [200, 403, 404, 408, 500, 521]) {
-    scenario(`its own ${status} is not final, and nothing is missed`, async (stage) => {
+    scenario(`a ${status} from the proxy is retried, and no event is missed`, async (stage) => {
       const node = await stage.node(quick);
       const proxy = await proxyTo(stage, [node]);
       const news = await watch(stage, proxy, 'news').opened();
@@ -26,7 +26,7 @@ describe('behind a proxy', { concurrency: 4 }, () => {
     });
   }
 
-  scenario('a stream is kept while heartbeats come, and given up when it falls silent', async (stage) => {
+  scenario('a stream stays open while heartbeats arrive, and is replaced when they stop', async (stage) => {
     const node = await stage.node({ stream: { ...quick.stream, heartbeat: '2s' } });
     const proxy = await Proxy.to(node);
     stage.defer(() => proxy.close());
@@ -41,7 +41,7 @@ describe('behind a proxy', { concurrency: 4 }, () => {
   });
 
   for (const holds of [undefined, 'all']) {
-    scenario(`a pattern that loads from earliest has one gap, by ${holds ? 'polls' : 'a stream'}`, async (stage) => {
+    scenario(`a pattern that loads from earliest has one gap, with ${holds ? 'polls' : 'a stream'}`, async (stage) => {
       const node = await stage.node({ ...quick, history: { max_events: 2 } });
       for (const data of [1, 2, 3, 4]) await publish(node, `/publish/p/${data}`, { data });
       const load = mock.fn(() => ({ lastEventId: 'earliest' }));
@@ -55,7 +55,7 @@ describe('behind a proxy', { concurrency: 4 }, () => {
 
   for (const holds of ['body', 'all']) {
     scenario(
-      `that holds back ${holds === 'all' ? 'all' : 'the body'} of a stream, polls bring every event`,
+      `that buffers ${holds === 'all' ? 'all' : 'the body'} of a stream, polls deliver every event`,
       async (stage) => {
         const nodes = await stage.pair({ ...quick, publish: { wait: 'peers' } });
         const proxy = await proxyTo(stage, nodes, holds);

@@ -41,7 +41,7 @@ test('token has the time of signing as iat, unless the caller sets it', async ()
   assert.equal(claimsOf(await client.token('ann', { claims: { iat: 0 } })).iat, 0);
 });
 
-test('token has the lifetime that was asked for, or is rejected', async () => {
+test('token has the requested lifetime, or is rejected', async () => {
   const client = clientWith({ secret });
   const century = 100 * 365 * 86_400;
   for (const [options, seconds] of [

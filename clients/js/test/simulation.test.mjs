@@ -27,7 +27,7 @@ function mutated(t, file, code, replacement) {
   return copy;
 }
 
-test('each subscription gets each event once and in order, or a gap, and none without the right to it', () => {
+test('each subscription gets each event once and in order, or a gap, and none without permission', () => {
   const { status, stdout, stderr } = simulate(sources);
   assert.equal(status, 0, `${stdout}${stderr}To see it: node clients/js/test/simulation/run.mjs SEED`);
   assert.ok(stdout.match(/(\d+) deliveries/)[1] > 10 * SIMULATIONS, stdout);

@@ -85,7 +85,7 @@ describe('subscribe', { concurrency: 6 }, () => {
     await reads(node, ['c', 'other']);
   });
 
-  scenario('after a gap it loads again, and an id that is too old makes no loop', async (stage) => {
+  scenario('load is called again after a gap, and an expired ID does not cause a loop', async (stage) => {
     const node = await stage.node({ ...quick, http: { port: await freePort() } });
     const lastEventId = await publish(node, '/publish/c', { data: 1 });
     const { calls, load, next } = loader();
@@ -119,33 +119,30 @@ describe('subscribe', { concurrency: 6 }, () => {
     await reads(node, ['other']);
   });
 
-  scenario(
-    'a refusal closes only its subscription, and tokens that do not go together get a stream each',
-    async (stage) => {
-      const [a, b, root] = await Promise.all(
-        [{ subscribe: 'a' }, { subscribe: 'b' }, { publish: '*', admin: '*' }].map((rights) => newToken(rights)),
-      );
-      const node = await stage.node({
-        ...quick,
-        auth: ['token'],
-        token: { file: new TokenFile(stage, a, b, root).path },
-      });
-      const first = await watch(stage, node, 'a', { token: a.token }).opened();
-      const forbidden = watch(stage, node, 'b', { token: a.token });
-      await assert.rejects(forbidden.finished, { status: 403 });
-      const second = await watch(stage, node, 'b', { token: b.token }).opened();
-      for (const data of [1, 2]) await publish(node, `/publish/${'ab'[data - 1]}`, { data }, bearer(root.token));
-      await Promise.all([first.gets([1]), second.gets([2])]);
-      const opened = async () =>
-        (await call(node, 'GET', '/status', { headers: bearer(root.token) })).json().totals.subscribers;
-      await until('two streams', async () => (await opened()) === 2);
-      await publish(node, '/publish/b', { data: 3 }, bearer(root.token));
-      await second.gets([2, 3]);
-      assert.deepEqual([first.errors, forbidden.errors.length, second.errors], [[], 1, []]);
-    },
-  );
+  scenario('a rejection closes only its subscription, and incompatible tokens use separate streams', async (stage) => {
+    const [a, b, root] = await Promise.all(
+      [{ subscribe: 'a' }, { subscribe: 'b' }, { publish: '*', admin: '*' }].map((rights) => newToken(rights)),
+    );
+    const node = await stage.node({
+      ...quick,
+      auth: ['token'],
+      token: { file: new TokenFile(stage, a, b, root).path },
+    });
+    const first = await watch(stage, node, 'a', { token: a.token }).opened();
+    const forbidden = watch(stage, node, 'b', { token: a.token });
+    await assert.rejects(forbidden.finished, { status: 403 });
+    const second = await watch(stage, node, 'b', { token: b.token }).opened();
+    for (const data of [1, 2]) await publish(node, `/publish/${'ab'[data - 1]}`, { data }, bearer(root.token));
+    await Promise.all([first.gets([1]), second.gets([2])]);
+    const opened = async () =>
+      (await call(node, 'GET', '/status', { headers: bearer(root.token) })).json().totals.subscribers;
+    await until('two streams', async () => (await opened()) === 2);
+    await publish(node, '/publish/b', { data: 3 }, bearer(root.token));
+    await second.gets([2, 3]);
+    assert.deepEqual([first.errors, forbidden.errors.length, second.errors], [[], 1, []]);
+  });
 
-  scenario('more channels than one stream may have are all read', async (stage) => {
+  scenario('all channels are read even if they exceed the limit for one stream', async (stage) => {
     const node = await stage.node({ stream: { ...quick.stream, max_channels: 2 } });
     const all = ['0', '1', '2'].map((channel) => watch(stage, node, channel));
     await Promise.all(all.map((each) => each.opened()));
@@ -153,7 +150,7 @@ describe('subscribe', { concurrency: 6 }, () => {
     await Promise.all(all.map((each, i) => each.gets([i])));
   });
 
-  scenario('a subscription does not join by a node that lacks what the shared stream has passed', async (stage) => {
+  scenario('a subscription does not catch up from a node that is behind the shared stream', async (stage) => {
     const [a, b] = [await stage.node(quick), await stage.node({ ...quick, node: { name: 'b' } })];
     const target = { port: a.port };
     const proxy = await Proxy.to(target);
@@ -174,7 +171,7 @@ describe('subscribe', { concurrency: 6 }, () => {
     await me.gets([2, 3]);
   });
 
-  scenario('a token that does not come holds up no other subscription', async (stage) => {
+  scenario('a pending token blocks no other subscription', async (stage) => {
     const node = await stage.node(quick);
     const news = await watch(stage, node, 'news').opened();
     const { load: token, next } = loader();
@@ -184,7 +181,7 @@ describe('subscribe', { concurrency: 6 }, () => {
     await news.gets([1]);
   });
 
-  scenario('`last` starts so many events back, for this subscription alone', async (stage) => {
+  scenario('`last` replays past events only for its own subscription', async (stage) => {
     const node = await stage.node(quick);
     await publishAll(node, '/publish/c', [1, 2, 3]);
     const all = [watch(stage, node, 'c', { last: 2 }), watch(stage, node, 'c')];

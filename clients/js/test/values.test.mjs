@@ -50,7 +50,7 @@ describe('values', { concurrency: 3 }, () => {
   for (const holds of [undefined, 'body', 'all']) {
     const way = holds ? `a proxy holds back ${holds === 'all' ? 'all' : 'the body'}` : 'by a stream';
 
-    scenario(`${way}: the map follows values and removals, and tells only differences`, async (stage) => {
+    scenario(`${way}: the map follows values and removals, and reports only differences`, async (stage) => {
       const kept = { ['__proto__']: 'text', 's/ü &': 'a\nb', 's/empty': '', 's/null': 'null' };
       const node = await nodeWith(stage, { ...kept, 's/1': '1' });
       const seen = watchValues(stage, await proxyTo(stage, [node], holds), { channel: '__proto__' });
@@ -102,7 +102,7 @@ describe('values', { concurrency: 3 }, () => {
     );
   }
 
-  scenario('a snapshot that breaks again and again goes on by its id, out of sight', async (stage) => {
+  scenario('a repeatedly interrupted snapshot resumes from its ID without exposing partial state', async (stage) => {
     const nodes = [await nodeWith(stage, many(300, 'a'))];
     const proxy = Object.assign(await proxyTo(stage, nodes), { cutsAt: 3001 });
     const seen = watchValues(stage, proxy);
@@ -123,7 +123,7 @@ describe('values', { concurrency: 3 }, () => {
     assert.doesNotMatch(proxy.path, /last_event_id/);
   });
 
-  scenario('polls finish a snapshot whose end a proxy holds back, and come once a second', async (stage) => {
+  scenario('polls complete a snapshot whose end a proxy buffers, and are sent once a second', async (stage) => {
     const node = await nodeWith(stage, many(300, 'a'));
     const proxy = Object.assign(await proxyTo(stage, [node]), { stallsAt: 4096 });
     const seen = watchValues(stage, proxy);
@@ -155,7 +155,7 @@ describe('values', { concurrency: 3 }, () => {
   });
 
   scenario(
-    "a token is renewed on the open stream, and the node's refusals are final",
+    "a token is renewed on the open stream, and the node's rejections are final",
     async (stage) => {
       const [lifetime, warning] = [5, 3].map((seconds) => Math.round(stretched(seconds)));
       const node = await stage.node(
@@ -186,7 +186,7 @@ describe('values', { concurrency: 3 }, () => {
     { seconds: 120 },
   );
 
-  scenario('close ends the stream, and nobody waits for ever', async (stage) => {
+  scenario('close ends the stream and rejects pending promises', async (stage) => {
     const node = await nodeWith(stage, { 's/1': '1', 's/2': '2' });
     const [early, late] = ['s/1', ['s/1', { match: 's/3*' }]].map((each) => values(each, { node: urlOf(node) }));
     stage.defer(() => late.close());
@@ -200,19 +200,22 @@ describe('values', { concurrency: 3 }, () => {
     assert.throws(() => values({ node: urlOf(node) }), /values: expected a channel/);
   });
 
-  scenario('the map stays while its only node is dead, and is emptied if that has lost all', async (stage) => {
-    const node = await nodeWith(stage, { 's/1': '1' }, { http: { port: await freePort() } });
-    const seen = watchValues(stage, node);
-    await seen.map.ready;
-    await node.kill();
-    await until('it has noticed', () => seen.map.error);
-    assert.deepEqual([seen.map.current, seen.map.size], [false, 1]);
-    await node.start();
-    await seen.becomes({});
-  });
+  scenario(
+    'the map is kept while its only node is down, and cleared if that node has lost its values',
+    async (stage) => {
+      const node = await nodeWith(stage, { 's/1': '1' }, { http: { port: await freePort() } });
+      const seen = watchValues(stage, node);
+      await seen.map.ready;
+      await node.kill();
+      await until('it has noticed', () => seen.map.error);
+      assert.deepEqual([seen.map.current, seen.map.size], [false, 1]);
+      await node.start();
+      await seen.becomes({});
+    },
+  );
 
   onEachTransport(
-    'after a kill the map gets what has changed, from the next node',
+    'after a node is killed, the map receives the changes from the next node',
     async (stage, [first, second]) => {
       await put(second, many(500, 'a'));
       const nodes = [first];

@@ -20,12 +20,12 @@ def is_up(url):
 
 
 @pytest.mark.parametrize("sse_options", [{"node": {"name": "mine"}, "log.level": "error", "drain": {"window": "1s"}}])
-def test_options_count_nested_or_dotted(sse_node):
+def test_nested_and_dotted_options_apply(sse_node):
     with urlopen(f"{sse_node}/status") as reply:
         assert json.load(reply)["node"]["name"] == "mine"
 
 
-def test_variables_of_the_application_do_not_count(monkeypatch):
+def test_variables_of_the_application_are_ignored(monkeypatch):
     monkeypatch.setenv("AUTH", "of the application")
     with start_node() as node:
         assert is_up(node.url)

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-TEST_CASE("each publisher has a share of the reserve, anew each day") {
+TEST_CASE("each publisher has a share of the reserve, which resets daily") {
   sse::access::StateReserve reserve;
   reserve.set(256 << 20);
   const auto now = sse::Clock::now();

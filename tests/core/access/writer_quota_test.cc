@@ -4,7 +4,7 @@
 
 using sse::access::WriterQuota;
 
-TEST_CASE("each publisher has so many places for writers") {
+TEST_CASE("each publisher has a limited number of writer slots") {
   WriterQuota quota;
   quota.set({.writers = 2});
   auto first = quota.enter("ann");

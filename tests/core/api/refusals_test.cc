@@ -27,7 +27,7 @@ struct World {
 
 }  // namespace
 
-TEST_CASE("a reason is told at once, and then once a minute with a count") {
+TEST_CASE("a reason is logged at once, and then once a minute with a count") {
   World world;
   for (int i = 0; i < 5; ++i) world.add("no token", kStart + i * 1s);
   REQUIRE(world.log.lines(kId).size() == 1);
@@ -52,7 +52,7 @@ TEST_CASE("a reason is told at once, and then once a minute with a count") {
   CHECK(world.log.lines(kId).size() == 4);
 }
 
-TEST_CASE("what has been counted is told when the node stops") {
+TEST_CASE("pending rejection counts are logged when the node stops") {
   World world;
   for (int i = 0; i < 3; ++i) world.add("no token", kStart);
   world.refusals.tell(world.log, kStart, true);
@@ -60,7 +60,7 @@ TEST_CASE("what has been counted is told when the node stops") {
   CHECK(world.field("count") == "2");
 }
 
-TEST_CASE("reasons that strangers make up neither fill the log nor the memory") {
+TEST_CASE("client-controlled rejection reasons cannot fill the log or the memory") {
   World world;
   for (std::size_t i = 0; i < 10 * Refusals::kMaxReasons; ++i) world.add(std::string(i, 'r'), kStart);
   CHECK(world.log.lines(kId).size() == Refusals::kMaxReasons + 1);
@@ -89,7 +89,7 @@ TEST_CASE("reasons that differ in numbers or names count as one, and the last on
   CHECK(rows[1].count == 2);
 }
 
-TEST_CASE("publishers and subscribers who lack a right are counted apart") {
+TEST_CASE("permission errors of publishers and subscribers are counted separately") {
   World world;
   world.add("no right", kStart);
   world.add("no right", kStart, "/subscribe/other", "GET");
@@ -99,13 +99,13 @@ TEST_CASE("publishers and subscribers who lack a right are counted apart") {
   CHECK(rows[0].count == 1);
 }
 
-TEST_CASE("each origin is told, as each has to be let in by itself") {
+TEST_CASE("each rejected origin is logged, because each must be allowed separately") {
   World world;
   for (const auto* port : {"3000", "5173"}) world.add("origin: got \"http://localhost:" + std::string(port), kStart);
   CHECK(world.log.lines(kId).size() == 2);
 }
 
-TEST_CASE("a reason is listed for minutes after its last request, with the count of all") {
+TEST_CASE("a reason is listed for minutes after its last request, with its total count") {
   World world;
   for (const auto when : {0s, 100s, 200s}) {
     world.add("no token", kStart + when);

@@ -109,7 +109,7 @@ int statusOf(const ApiWorld& world, const RouteRow& row, const std::string& toke
 
 }  // namespace
 
-TEST_CASE("each route has a row in the table of rights") {
+TEST_CASE("each route has a row in the table of permissions") {
   using enum http::Method;
   const std::map<http::Method, std::string> names = {
       {Get, "GET"}, {Head, "HEAD"}, {Post, "POST"}, {Put, "PUT"}, {Delete, "DELETE"}};
@@ -120,7 +120,7 @@ TEST_CASE("each route has a row in the table of rights") {
   CHECK(routed == listed);
 }
 
-TEST_CASE("each route lets in who has its right, and nobody else") {
+TEST_CASE("each route admits only callers that have its permission") {
   auto tokens = kTokens;
   tokens.insert({"nobody", "forged"});
   for (const auto& row : routeRows()) {

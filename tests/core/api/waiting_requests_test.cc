@@ -21,7 +21,7 @@ void overwriteBuffers(const ApiWorld& world) {
 
 }  // namespace
 
-TEST_CASE("a key that is revoked while a plugin looks at it opens no stream") {
+TEST_CASE("a key that is revoked while a plugin checks it opens no stream") {
   ApiWorld world;
   world.auth.decision = decisionOf(Verdict::Later);
   Client client(world.port);
@@ -63,7 +63,7 @@ TEST_CASE("another key that is revoked meanwhile changes nothing") {
   CHECK(world.streams() == 1);
 }
 
-TEST_CASE("a key that is revoked while the peers are asked opens no stream") {
+TEST_CASE("a key that is revoked while the peers are queried opens no stream") {
   ApiWorld world;
   world.auth.decision = decisionOf(Verdict::Allow, 7);
   Client client(world.port);
@@ -77,7 +77,7 @@ TEST_CASE("a key that is revoked while the peers are asked opens no stream") {
   CHECK(world.streams() == 0);
 }
 
-TEST_CASE("a key that ends while the peers are asked opens no stream") {
+TEST_CASE("a key that expires while the peers are queried opens no stream") {
   ApiWorld world;
   world.auth.decision = decisionOf(Verdict::Allow);
   world.auth.decision.expires = std::chrono::system_clock::now() + std::chrono::milliseconds(20);
@@ -93,7 +93,7 @@ TEST_CASE("a key that ends while the peers are asked opens no stream") {
   CHECK(world.streams() == 0);
 }
 
-TEST_CASE("a request that waits for a plugin and for the peers is decided on once") {
+TEST_CASE("a request that waits for a plugin and for the peers is authorized once") {
   ApiWorld world;
   world.auth.decision = decisionOf(Verdict::Later);
   Client client(world.port);
@@ -107,7 +107,7 @@ TEST_CASE("a request that waits for a plugin and for the peers is decided on onc
   CHECK(world.streams() == 1);
 }
 
-TEST_CASE("a publish that waits for a plugin is published as it came") {
+TEST_CASE("a publish that waits for a plugin is published unchanged") {
   ApiWorld world;
   world.auth.decision = decisionOf(Verdict::Later);
   Client client(world.port);
@@ -121,7 +121,7 @@ TEST_CASE("a publish that waits for a plugin is published as it came") {
   CHECK(world.newest("a b") == "data: hello\n");
 }
 
-TEST_CASE("a batch that waits for plugins is published as far as they allow") {
+TEST_CASE("a batch that waits for auth plugins publishes only the lines that they allow") {
   ApiWorld world;
   world.auth.decision = decisionOf(Verdict::Later);
   Client client(world.port);
@@ -143,7 +143,7 @@ TEST_CASE("a batch that waits for plugins is published as far as they allow") {
   CHECK(world.newest("b") == "data: \"to b\"\n");
 }
 
-TEST_CASE("a stream that is renewed by a key that is revoked meanwhile ends") {
+TEST_CASE("a stream ends if its new key is revoked during the renewal") {
   ApiWorld world;
   world.auth.decision = decisionOf(Verdict::Allow, 7);
   Client reader(world.port);

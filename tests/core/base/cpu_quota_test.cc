@@ -29,7 +29,7 @@ struct Machine {
 
 }  // namespace
 
-TEST_CASE("a service has the quota that systemd gave it, or a slice above it where that is less") {
+TEST_CASE("a service has the smallest CPU quota of its cgroup and the slices above it") {
   const Machine machine;
   machine.write("proc/self/mountinfo", kSecond);
   machine.write("proc/self/cgroup", "0::/system.slice/sse-cluster.service\n");
@@ -52,7 +52,7 @@ TEST_CASE("a container has the quota of the cgroup that it sees as the top") {
   }
 }
 
-TEST_CASE("cgroups of version 1 limit by their CPU controller, seen whole or from within a container") {
+TEST_CASE("the CPU controller of cgroup v1 sets the quota, on a host and in a container") {
   const Machine machine;
   machine.write("proc/self/mountinfo", std::string(kSecond) + kFirst);
   machine.write("proc/self/cgroup", "5:cpuset:/other\n4:cpu,cpuacct:/docker/abc\n0::/\n");
@@ -68,4 +68,4 @@ TEST_CASE("cgroups of version 1 limit by their CPU controller, seen whole or fro
   CHECK(cpuQuota(machine.root) == 1);
 }
 
-TEST_CASE("where nothing tells of cgroups there is no quota") { CHECK(!cpuQuota(Machine().root)); }
+TEST_CASE("there is no quota without cgroup files") { CHECK(!cpuQuota(Machine().root)); }

@@ -17,7 +17,7 @@ std::string hex(std::string_view bytes) {
 
 }  // namespace
 
-TEST_CASE("an HMAC is that of RFC 4231") {
+TEST_CASE("HMACs match the test vectors of RFC 4231") {
   const auto made = [](Sha sha) { return hex(hmac(sha, "Jefe", "what do ya want for nothing?")); };
   CHECK(made(Sha::Sha256) == "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843");
   CHECK(made(Sha::Sha384).starts_with("af45d2e376484031617f78d2b58a6b1b9c7ef464f5a01b47"));

@@ -62,14 +62,14 @@ struct Meeting {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Meeting, "nothing is late before the node serves") {
+TEST_CASE_FIXTURE(Meeting, "no event counts as late before the node is serving") {
   serving = false;
   event({kPeer, 8}, kOld);
   event({kPeer, 9}, kUnknownAge);
   CHECK(live() == "8 9");
 }
 
-TEST_CASE_FIXTURE(Meeting, "an event is news if it is younger than the node, or its epoch is followed") {
+TEST_CASE_FIXTURE(Meeting, "an event is live if it is younger than the node, or its epoch is followed") {
   event({kPeer, 1}, 999);
   caught({{kFar, 0}});
   event({kFar, 2}, kOld);
@@ -101,21 +101,21 @@ TEST_CASE_FIXTURE(Meeting, "an open stream receives a gap if late history has lo
   CHECK(live("run") == "gap");
 }
 
-TEST_CASE_FIXTURE(Meeting, "news does not overtake late history of its epoch") {
+TEST_CASE_FIXTURE(Meeting, "a live event does not overtake late history of its epoch") {
   event({kPeer, 1}, kOld);
   event({kPeer, 2}, 0);
   CHECK(history() == "1 2");
   CHECK(resumed() == "gap 2");
 }
 
-TEST_CASE_FIXTURE(Meeting, "events of unknown age may be news, so every stream is told a gap") {
+TEST_CASE_FIXTURE(Meeting, "events of unknown age may be live, so every stream receives a gap") {
   event({kPeer, 1}, kUnknownAge);
   caught();
   CHECK(live() == "gap");
   CHECK(history() == "1");
 }
 
-TEST_CASE_FIXTURE(Meeting, "what came before a link broke stays, and the next peer goes on behind it") {
+TEST_CASE_FIXTURE(Meeting, "events from before a link failure are kept, and the next peer continues after them") {
   event({kPeer, 1}, kOld);
   caught();
   for (std::uint64_t i = 1; i <= 2; ++i) event({kPeer, i}, kOld);
@@ -124,7 +124,7 @@ TEST_CASE_FIXTURE(Meeting, "what came before a link broke stays, and the next pe
   CHECK(live().empty());
 }
 
-TEST_CASE("late history is held up to a quarter of the budget") {
+TEST_CASE("late history is buffered up to a quarter of the budget") {
   Limits limits;
   limits.budget = 6000;
   Meeting meeting(limits);
@@ -134,7 +134,7 @@ TEST_CASE("late history is held up to a quarter of the budget") {
   CHECK(meeting.book.journal.head() > 0);
 }
 
-TEST_CASE_FIXTURE(Meeting, "a late deletion does not take what this node has had since") {
+TEST_CASE_FIXTURE(Meeting, "a late deletion does not remove newer events") {
   book.publish("a");
   event({kPeer, 2}, kOld, "a", EventKind::DeleteChannel);
   event({kPeer, 3}, kOld);
@@ -143,7 +143,7 @@ TEST_CASE_FIXTURE(Meeting, "a late deletion does not take what this node has had
   CHECK(misses("a", {{kPeer, 1}}));
 }
 
-TEST_CASE("late history that is dropped is no loss for streams that were not shown it") {
+TEST_CASE("evicting late history causes no gap for streams that never included it") {
   Meeting meeting(test::limits(3));
   for (std::uint64_t i = 1; i <= 2; ++i) meeting.event({kPeer, i}, kOld);
   meeting.caught();
@@ -153,7 +153,8 @@ TEST_CASE("late history that is dropped is no loss for streams that were not sho
   CHECK(meeting.book.journal.history().extent(log).live_floor == 0);
 }
 
-TEST_CASE_FIXTURE(Meeting, "a lost range is a gap in its channel alone, once, and raises no number") {
+TEST_CASE_FIXTURE(Meeting,
+                  "a lost range causes one gap, only in its channel, and does not advance the version vector") {
   loss({"a", {kPeer, 44}});
   loss({"a", {kPeer, 44}});
   event({kPeer, 43}, 0, "b");
@@ -172,7 +173,8 @@ TEST_CASE_FIXTURE(Meeting, "a lost range without a channel is a gap in every cha
   CHECK(misses("c", {{kPeer, 3}}));
 }
 
-TEST_CASE_FIXTURE(Meeting, "a lost range from before the node is told only to clients that were there before, too") {
+TEST_CASE_FIXTURE(Meeting,
+                  "a loss from before the node started is reported only to clients that resume from that time") {
   loss({"a", {kPeer, 4}, kOld});
   caught({{kPeer, 4}});
   CHECK(live().empty());
@@ -180,7 +182,7 @@ TEST_CASE_FIXTURE(Meeting, "a lost range from before the node is told only to cl
   CHECK(misses("a", {{kPeer, 3}}));
 }
 
-TEST_CASE_FIXTURE(Meeting, "a node that does not serve yet notes a lost range without an entry") {
+TEST_CASE_FIXTURE(Meeting, "a node that is not serving yet records a lost range without a journal entry") {
   serving = false;
   loss({"a", {kPeer, 4}, kOld});
   CHECK(book.journal.head() == 0);
@@ -204,7 +206,7 @@ TEST_CASE_FIXTURE(Meeting, "streams of a pattern learn of a lost range, whenever
   CHECK_FALSE(misses(named("other/*"), {}));
 }
 
-TEST_CASE("what has no room for its channel is a gap if a stream waits for it") {
+TEST_CASE("an event that is dropped at the channel limit causes a gap for a stream that needs it") {
   Limits limits;
   limits.channels = 2;
   Meeting meeting(limits);
@@ -213,8 +215,8 @@ TEST_CASE("what has no room for its channel is a gap if a stream waits for it") 
   meeting.event({kPeer, 1}, 0, "other");
   meeting.loss({"other", {kPeer, 2}});
   CHECK(meeting.live().empty());
-  SUBCASE("an event that fits a pattern") { meeting.event({kPeer, 3}, 0, "rooms/1"); }
-  SUBCASE("a lost range that does") { meeting.loss({"rooms/1", {kPeer, 3}}); }
+  SUBCASE("an event that matches a pattern") { meeting.event({kPeer, 3}, 0, "rooms/1"); }
+  SUBCASE("a lost range that matches a pattern") { meeting.loss({"rooms/1", {kPeer, 3}}); }
   SUBCASE("an event for several channels") {
     EventView event;
     event.kind = EventKind::Several;

@@ -20,7 +20,7 @@ std::string idOf(const Book& book, std::uint64_t position) {
 
 }  // namespace
 
-TEST_CASE("events of a log keep its numbers, also where some are left out") {
+TEST_CASE("events keep their log numbers, even if some numbers are skipped") {
   Book book;
   book.journal.follow(kLog, 40, book.now);
   CHECK(book.fromPeer(kLog, 41, "a") == 0);
@@ -40,7 +40,7 @@ TEST_CASE("a loss that an earlier gap already covers does not shift the IDs of l
   CHECK(idOf(book, book.journal.head()) == "101-log00000");
 }
 
-TEST_CASE("an event that comes again is not added") {
+TEST_CASE("a duplicate event is not added") {
   Book book;
   book.journal.follow(kLog, 40, book.now);
   book.fromPeer(kLog, 41, "a");
@@ -48,7 +48,7 @@ TEST_CASE("an event that comes again is not added") {
   CHECK(book.fromPeer(kLog, 40, "a") == 1);
 }
 
-TEST_CASE("what only the log has counts as gone, in every channel") {
+TEST_CASE("events that are only in the log count as evicted in every channel") {
   Book book;
   book.journal.follow(kLog, 40, book.now);
   book.fromPeer(kLog, 41, "a");
@@ -61,7 +61,7 @@ TEST_CASE("what only the log has counts as gone, in every channel") {
   CHECK(book.answer.lost);
 }
 
-TEST_CASE("another log takes the place of the first, and readers are told") {
+TEST_CASE("readers are notified when the log is replaced") {
   Book book;
   auto* log = book.join("a");
   book.journal.follow(kLog, 0, book.now);

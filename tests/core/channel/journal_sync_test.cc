@@ -104,7 +104,7 @@ class Swarm {
 
 }  // namespace
 
-TEST_CASE("a peer is told the channels that have lost what it lacks, and no others") {
+TEST_CASE("a peer receives losses only for channels that have evicted events that it lacks") {
   Book book(test::limits(1));
   for (const auto* channel : {"quiet", "quiet", "a", "a", "b"}) book.publish(channel);
   CHECK(lackingOf(book, {Scope::Own, 0}) == "lost quiet 1, lost a 3, 2, 4, 5");
@@ -112,7 +112,7 @@ TEST_CASE("a peer is told the channels that have lost what it lacks, and no othe
   CHECK(lackingOf(book, {Scope::Own, 3}) == "4, 5");
 }
 
-TEST_CASE("events of other epochs are given only if they are asked for, from the peer's version vector on") {
+TEST_CASE("events of other epochs are sent only on request, starting at the peer's version vector") {
   Book book(test::limits(2));
   for (const std::uint64_t number : {11, 12, 13}) book.fromPeer(kPeer, number, "a");
   book.publish("b");
@@ -121,7 +121,7 @@ TEST_CASE("events of other epochs are given only if they are asked for, from the
   CHECK(lackingOf(book, {Scope::All, 0, 0, {{kHere, 4}, {kPeer, 12}}}) == "13");
 }
 
-TEST_CASE("a lost range that a peer has told is handed on, wherever the search begins") {
+TEST_CASE("a lost range from a peer is forwarded, wherever the search begins") {
   Book book;
   const Loss loss{"a", {kPeer, 7}};
   book.journal.appendLosses({&loss, 1}, false, book.now);
@@ -129,14 +129,14 @@ TEST_CASE("a lost range that a peer has told is handed on, wherever the search b
   CHECK(lackingOf(book, {Scope::All, 0, 0, {{kPeer, 7}}}).empty());
 }
 
-TEST_CASE("what a forgotten channel has lost may have been in any channel") {
+TEST_CASE("the losses of an evicted channel apply to all channels") {
   Book book;
   book.publish("a");
   book.journal.sweep(book.now + 3'600'000'000, 100);
   CHECK(lackingOf(book, {}) == "lost  1");
 }
 
-TEST_CASE("many losses come in parts, all before the first event, and each once") {
+TEST_CASE("a long list of losses is sent in parts before the first event, without duplicates") {
   Book book(test::limits(1));
   for (int i = 0; i < 6000; ++i) book.publish("c" + std::to_string(i / 2));
   Lacking peer;
@@ -152,7 +152,7 @@ TEST_CASE("many losses come in parts, all before the first event, and each once"
   CHECK(book.journal.readFor(peer, 10, 1 << 20).losses.empty());
 }
 
-TEST_CASE("a node adds the time that it has had an event to the age that came with it") {
+TEST_CASE("a forwarded event's age includes the time that it spent on this node") {
   Book book(test::limits(1));
   EventView event;
   event.channel = "a";
@@ -165,7 +165,7 @@ TEST_CASE("a node adds the time that it has had an event to the age that came wi
   CHECK(got.batch.events.at(0).age_ms == 7000);
 }
 
-TEST_CASE("however links break and history is dropped, every event has arrived or is noted as lost") {
+TEST_CASE("after any link failures and evictions, every event has arrived or is recorded as lost") {
   std::size_t losses = 0;
   for (unsigned seed = 1; seed <= 100; ++seed) {
     CAPTURE(seed);

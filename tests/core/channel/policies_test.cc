@@ -37,7 +37,7 @@ TEST_CASE("a group of channels has a history of its own") {
   CHECK(eventsOf(book, "news") == 5);
 }
 
-TEST_CASE("groups change with the limits") {
+TEST_CASE("channel groups are updated together with the limits") {
   Book book(test::limits(5));
   for (int i = 0; i < 5; ++i) book.publish("prices/eur");
   book.journal.setLimits(grouped({"prices/*"}, {{.events = 2}}));
@@ -45,7 +45,7 @@ TEST_CASE("groups change with the limits") {
   CHECK(eventsOf(book, "prices/eur") == 2);
 }
 
-TEST_CASE("events of one group go earlier, those of another later than the node's") {
+TEST_CASE("a group's events can expire earlier or later than the node's default") {
   // The node keeps events for ten minutes.
   Book book(grouped({"short", "long"}, {{.age_ms = 90'000}, {.age_ms = 3'600'000}}));
   for (const auto* channel : {"long", "short", "news"}) book.publish(channel);
@@ -69,7 +69,7 @@ TEST_CASE("events of one group go earlier, those of another later than the node'
   CHECK(book.journal.listing().totals().channels == 0);
 }
 
-TEST_CASE("an event that comes later stays longer, also in a group") {
+TEST_CASE("each event in a group expires according to its own age") {
   Book book(grouped({"short"}, {{.age_ms = 90'000}}));
   book.publish("short", "1");
   book.now += 60 * kASecond;

@@ -18,7 +18,7 @@ using Ids = std::vector<Identity>;
 
 }  // namespace
 
-TEST_CASE("the highest number of each epoch counts") {
+TEST_CASE("the highest number of each epoch is kept") {
   VersionVector seen;
   CHECK(seen.raise({test::kPeer, 5}));
   CHECK_FALSE(seen.raise({test::kPeer, 5}));
@@ -29,7 +29,7 @@ TEST_CASE("the highest number of each epoch counts") {
   CHECK(seen.heard() == Ids{{test::kFar, 4}, {test::kPeer, 6}});
 }
 
-TEST_CASE("an epoch without events is known once it is noted, and what comes then is new") {
+TEST_CASE("an epoch can be recorded without events, and its later events are new") {
   VersionVector seen;
   CHECK_FALSE(seen.knows(test::kPeer));
   seen.note(test::kPeer);
@@ -42,7 +42,7 @@ TEST_CASE("an epoch without events is known once it is noted, and what comes the
   CHECK(seen.numberOf(test::kPeer) == 1);
 }
 
-TEST_CASE("the epoch that was raised longest ago makes room") {
+TEST_CASE("the least recently advanced epoch is evicted") {
   VersionVector seen;
   CHECK(seen.raise({test::kPeer, 7}));
   for (std::size_t i = 0; i < 3 * VersionVector::kLimit; ++i) {
@@ -55,7 +55,7 @@ TEST_CASE("the epoch that was raised longest ago makes room") {
   CHECK(seen.list().back().origin == epoch(3 * VersionVector::kLimit - 1));
 }
 
-TEST_CASE("an epoch without events makes room before all others") {
+TEST_CASE("an epoch without events is evicted first") {
   VersionVector seen;
   for (std::size_t i = 0; i + 1 < VersionVector::kLimit; ++i) seen.raise({epoch(i), 1});
   seen.note(test::kPeer);
@@ -64,7 +64,7 @@ TEST_CASE("an epoch without events makes room before all others") {
   CHECK(seen.knows(epoch(0)));
 }
 
-TEST_CASE("a client that is behind for a known epoch misses something") {
+TEST_CASE("a client that is behind in a known epoch has missed events") {
   VersionVector lost;
   lost.raise({test::kPeer, 5});
   const auto all = [](const Tag&) { return true; };
@@ -81,7 +81,7 @@ TEST_CASE("a checkpoint stays bounded, however many restarts the cluster has see
   CHECK(book.journal.checkpoint().highest.size() == VersionVector::kLimit + 1);
 }
 
-TEST_CASE("strangers are those of whom nothing was ever known, until there are too many to tell") {
+TEST_CASE("epochs that were never seen are reported as unknown, until there are too many to track") {
   Book book;
   book.fromPeer(epoch(0), 3, "a");
   book.journal.reach({{epoch(1), 0}});
@@ -91,7 +91,7 @@ TEST_CASE("strangers are those of whom nothing was ever known, until there are t
   CHECK(book.journal.history().strangers(had).empty());
 }
 
-TEST_CASE("an epoch that is known and quiet is so for a node that syncs") {
+TEST_CASE("a node that syncs also learns the known epochs that have no retained events") {
   Book source;
   source.journal.reach({{test::kPeer, 0}});
   Book fresh;
@@ -100,7 +100,7 @@ TEST_CASE("an epoch that is known and quiet is so for a node that syncs") {
   CHECK(fresh.fromPeer(test::kPeer, 1, "a") == 0);
 }
 
-TEST_CASE("what an origin lost that nobody can name any more is missed by nobody") {
+TEST_CASE("the losses of a forgotten epoch cause no gap") {
   Book book(test::limits(1));
   book.fromPeer(epoch(0), 1, "a");
   book.fromPeer(epoch(1), 1, "a");

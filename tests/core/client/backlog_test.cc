@@ -5,7 +5,7 @@
 
 using sse::client::Backlog;
 
-TEST_CASE("bytes that are not UTF-8 are replaced in the same way, wherever the input is cut") {
+TEST_CASE("bytes that are not UTF-8 are replaced in the same way, wherever the input is split") {
   const std::string input = "gr\xC3\xBCn \xF0\x9F\x98\x80 \xFF \xE2\x82x \xED\xA0\x80 \xF0\x9F";
   for (std::size_t i = 0; i <= input.size(); ++i) {
     for (std::size_t j = i; j <= input.size(); ++j) {
@@ -17,7 +17,7 @@ TEST_CASE("bytes that are not UTF-8 are replaced in the same way, wherever the i
   }
 }
 
-TEST_CASE("a backlog keeps a margin below what is confirmed, and not all") {
+TEST_CASE("a backlog keeps only a margin of the confirmed bytes") {
   Backlog backlog;
   backlog.append(std::string(2 * Backlog::kMargin, 'a') + "bc");
   CHECK(backlog.confirm(2 * Backlog::kMargin + 1));

@@ -5,7 +5,7 @@
 #include <doctest/doctest.h>
 #include <string>
 
-TEST_CASE("a call hears an answer while its body goes on, also from a server that has closed") {
+TEST_CASE("a call receives a response while it is still uploading, even if the server has closed") {
   Poco::Net::ServerSocket listener(Poco::Net::SocketAddress("127.0.0.1", 0));
   sse::client::Call call({.port = listener.address().port()}, "127.0.0.1");
   call.ask(Poco::Net::HTTPRequest("PUT", "/"));

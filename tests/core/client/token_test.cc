@@ -27,7 +27,7 @@ std::string wrongBy(const TokenCommand& command, const WebTokenConfig& terms) {
 
 }  // namespace
 
-TEST_CASE("a token ends at a time, or after a duration") {
+TEST_CASE("a token expires at a time, or after a duration") {
   CHECK(expiryOf("2027-01-31T12:00:00Z") == "2027-01-31T12:00:00Z");
   CHECK(expiryOf("30d") == "2027-02-14T08:00:00Z");
   CHECK(expiryOf("1h 30m") == "2027-01-15T09:30:00Z");
@@ -39,13 +39,13 @@ TEST_CASE("a token ends at a time, or after a duration") {
   CHECK(unixTime("2027-01-15T08:00:00Z") == kNow);
 }
 
-TEST_CASE("a token is new or jwt") {
+TEST_CASE("the token command accepts only `new` and `jwt`") {
   CHECK(parseToken({"jwt"}, {}, kNow)->web);
   CHECK(!parseToken({"new"}, {}, kNow)->web);
   CHECK(parseToken({"old"}, {}, kNow).error().text == "token: expected `token new` or `token jwt`");
 }
 
-TEST_CASE("the right to end is enough for a token, and is written only if it is given") {
+TEST_CASE("the end permission is enough for a token, and is included only if granted") {
   const auto stopper = parseToken({"jwt"}, {{"end", "a,b"}}, kNow).value();
   const auto claims = sse::base64::encodeUrl(
       R"({"exp":1800003600,"iat":1800000000,"sse":{"admin":[],"end":["a","b"],"publish":[],"subscribe":[]}})");
@@ -88,7 +88,7 @@ TEST_CASE("a JSON Web Token has the claims that the node looks for") {
   CHECK(other->starts_with(sse::base64::encodeUrl(R"({"alg":"HS512","typ":"JWT"})") + "." + moved + "."));
 }
 
-TEST_CASE("a JSON Web Token that the node would refuse is not made") {
+TEST_CASE("a JSON Web Token that the node would reject is not created") {
   CHECK(wrongBy({.web = true, .name = {}, .publish = {}, .subscribe = {}, .admin = {}, .expires = {}},
                 {.secret = std::string(32, 's')})
             .starts_with("token jwt: expected --subscribe"));

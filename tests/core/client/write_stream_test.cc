@@ -43,7 +43,7 @@ test::Answer storedAll(const std::string& /*request*/) {
 
 }  // namespace
 
-TEST_CASE("a stream is sent again with the same key after a refusal for now, and after a break") {
+TEST_CASE("an upload is retried with the same key after a temporary rejection or a broken connection") {
   std::atomic<int> asked{0};
   HttpStub server([&](const std::string& request) {
     if (++asked == 1) return respond("503 Service Unavailable", "application/problem+json", R"({"detail":"drains"})");
@@ -61,7 +61,7 @@ TEST_CASE("a stream is sent again with the same key after a refusal for now, and
   CHECK(requests.at(2) == requests.at(0));
 }
 
-TEST_CASE("a stream goes on at the next address of a name") {
+TEST_CASE("an upload continues at the host's next address") {
   HttpStub server(storedAll);
   auto command = streamTo(server.url("/publish/c"));
   command.access.names = [](const std::string&) { return std::vector<std::string>{"no address", "127.0.0.1"}; };
@@ -70,7 +70,7 @@ TEST_CASE("a stream goes on at the next address of a name") {
   CHECK(has(ran.err, "retrying"));
 }
 
-TEST_CASE("a stream that is refused for good is not sent again") {
+TEST_CASE("a permanently rejected upload is not retried") {
   const auto refused = [](const std::string& status, const std::string& problem) {
     HttpStub server([&](const std::string&) { return respond(status, "application/problem+json", problem); });
     const auto ran = streamed(streamTo(server.url("/publish/c")), "one");
@@ -83,7 +83,7 @@ TEST_CASE("a stream that is refused for good is not sent again") {
   CHECK(has(refused("405 Method Not Allowed", "<p>"), "too old"));
 }
 
-TEST_CASE("a stream command is made of the words of the command line") {
+TEST_CASE("a stream command is parsed from the command line") {
   const auto nodes = streamTo("http://a/publish/c?t=1", {{"fallback", "http://b:1,http://c/x/publish/c"}}).nodes;
   CHECK(nodes.at(1).target == "/publish/c?t=1");
   CHECK(nodes.at(2).target == "/x/publish/c");

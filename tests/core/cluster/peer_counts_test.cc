@@ -36,7 +36,7 @@ struct Questions {
 
 }  // namespace
 
-TEST_CASE("a question ends with the last linked node's answer") {
+TEST_CASE("a query completes when the last linked node has responded") {
   Questions world;
   world.ask({"news"});
   CHECK(world.asked->back().channels == std::vector<std::string>{"news"});
@@ -49,7 +49,7 @@ TEST_CASE("a question ends with the last linked node's answer") {
   CHECK(world.answers->at(1).counts->subscribers == 4);
 }
 
-TEST_CASE("a node that does not answer is waited for half a second") {
+TEST_CASE("a query waits half a second for a node that does not respond") {
   Questions world;
   world.ask();
   world.answer("a", 3);
@@ -60,7 +60,7 @@ TEST_CASE("a node that does not answer is waited for half a second") {
   CHECK(world.answers->size() == 1);
 }
 
-TEST_CASE("a node alone asks nobody") {
+TEST_CASE("a single node sends no query") {
   Questions world;
   world.linked = 0;
   world.ask();
@@ -69,7 +69,7 @@ TEST_CASE("a node alone asks nobody") {
   CHECK(world.asked->empty());
 }
 
-TEST_CASE("more questions than there is room for, and more channels, are cut off") {
+TEST_CASE("the number of pending queries and of their channels is limited") {
   Questions world;
   world.ask(std::vector<std::string>(PeerCountsWanted::kMostChannels + 1, "a"));
   CHECK(world.asked->back().channels.size() == PeerCountsWanted::kMostChannels);

@@ -23,7 +23,7 @@ std::string addressBy(const Flags& flags, Port port = Port::Http) {
 
 }  // namespace
 
-TEST_CASE("a node is reached where it listens") {
+TEST_CASE("the local node's URL follows its listening address") {
   CHECK(addressBy({}) == "http://127.0.0.1:8080");
   CHECK(addressBy({{"http.port", "9"}, {"http.address", "0.0.0.0"}}) == "http://127.0.0.1:9");
   CHECK(addressBy({{"http.address", "10.0.0.5"}}) == "http://10.0.0.5:8080");
@@ -32,14 +32,14 @@ TEST_CASE("a node is reached where it listens") {
   CHECK(addressBy({{"tls.certificate", "a.pem"}}) == "https://127.0.0.1:8080");
 }
 
-TEST_CASE("health has the admin port where there is one, which speaks no TLS") {
+TEST_CASE("health checks use the admin port if there is one, without TLS") {
   CHECK(addressBy({}, Port::Health) == "http://127.0.0.1:8080");
   const Flags admin{{"admin.port", "9"}, {"tls.certificate", "a.pem"}};
   CHECK(addressBy(admin, Port::Health) == "http://127.0.0.1:9");
   CHECK(addressBy(admin) == "https://127.0.0.1:8080");
 }
 
-TEST_CASE("a port that nobody can know is told") {
+TEST_CASE("a randomly assigned port causes an error") {
   CHECK(addressBy({{"http.port", "0"}}) ==
         "http.port: the port is 0, so it is chosen at startup; pass the node's URL instead");
 }

@@ -6,12 +6,12 @@
 
 namespace sse::config {
 
-TEST_CASE("wrong variables are named") {
+TEST_CASE("errors name the invalid variable") {
   CHECK(Sources().variable("HTTP_SERVER_PORT", "x").errors() ==
         Texts{"environment HTTP_SERVER_PORT: expected a whole number from 0 to 65535, got \"x\""});
 }
 
-TEST_CASE("what Kubernetes sets for a service is passed over with a warning") {
+TEST_CASE("Kubernetes service variables are ignored with a warning") {
   Sources sources;
   sources.variable("HTTP_PORT", "tcp://10.0.0.1:80").file(R"({"http.port": 7})");
   auto loaded = sources.load();
@@ -26,7 +26,7 @@ TEST_CASE("what Kubernetes sets for a service is passed over with a warning") {
   CHECK(Sources().variable("SSE_CLUSTER_HTTP_PORT", "tcp://10.0.0.1:80").load().warnings.empty());
 }
 
-TEST_CASE("a variable with the program's name in front wins over the one without") {
+TEST_CASE("a prefixed variable takes precedence over the unprefixed one") {
   Sources sources;
   sources.variable("HTTP_PORT", "1").variable("SSE_CLUSTER_HTTP_SERVER_PORT", "2");
   const auto loaded = sources.load();
@@ -36,7 +36,7 @@ TEST_CASE("a variable with the program's name in front wins over the one without
   CHECK(sources.variable("SSE_CLUSTER_HTTP_PORT", "x").errors().size() == 2);
 }
 
-TEST_CASE("variables with the program's name that mean nothing are told, but for those of a service") {
+TEST_CASE("unknown prefixed variables cause a warning, except for Kubernetes service variables") {
   Sources sources;
   for (const auto* name : {"SSE_CLUSTER_HTP_PORT", "SSE_CLUSTER_NONSENSE", "SSE_CLUSTER_TOKEN", "SSE_CLUSTER_COOKIE",
                            "SSE_CLUSTER_HTTP_PORT", "NONSENSE", "SSE_CLUSTER_SERVICE_HOST", "SSE_CLUSTER_PORT_80_TCP",

@@ -44,7 +44,7 @@ TEST_CASE("a list of objects is read from a file, with members in objects or wit
   CHECK_FALSE(groups[2].has("history.max_age"));
 }
 
-TEST_CASE("a variable and a flag take a list of objects as JSON") {
+TEST_CASE("a variable and a flag accept a list of objects as JSON") {
   const std::string text = R"([{"name": "a"}])";
   CHECK(groupsOf(Sources().variable("GROUPS", text).load(withGroups())).size() == 1);
   CHECK(groupsOf(Sources().flag("groups", text).load(withGroups())).size() == 1);
@@ -54,13 +54,13 @@ TEST_CASE("a variable and a flag take a list of objects as JSON") {
         Texts{"environment SSE_CLUSTER_GROUPS: expected a list of objects as JSON, got \"a,b\""});
 }
 
-TEST_CASE("a short variable that holds no list may be another program's, and stops no node") {
+TEST_CASE("an unprefixed variable that is not a list is ignored, because it may be another program's") {
   const auto loaded = Sources().variable("GROUPS", "a,b").load(withGroups());
   CHECK(groupsOf(loaded).empty());
   CHECK(loaded.warnings == Texts{"environment GROUPS: ignored: expected a list of objects as JSON, got \"a,b\""});
 }
 
-TEST_CASE("what is wrong with an object is told with its place") {
+TEST_CASE("an error in an object is reported with its location") {
   CHECK(errorsOf(R"({"groups": "a"})") == Texts{"a.json:1: groups: expected a list of objects, got \"string\""});
   CHECK(errorsOf(R"({"groups": ["a"]})") == Texts{"a.json:1: groups: item 1: expected an object, got \"string\""});
   CHECK(errorsOf(R"({"groups": [{"name": "a"}, {"mode": "fast"}]})") ==

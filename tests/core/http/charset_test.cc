@@ -29,7 +29,7 @@ TEST_CASE("text in another charset becomes UTF-8") {
   CHECK(converted("`O}Y", "utf-16le") == "你好");
 }
 
-TEST_CASE("what is UTF-8 stays so under the name of an 8-bit charset, and of an unknown one") {
+TEST_CASE("valid UTF-8 is unchanged even if it is labeled with an 8-bit or unknown charset") {
   for (const auto* charset :
        {"iso-8859-1", "us-ascii", "windows-1252", "Shift_JIS", "GBK", "klingon", "binary", "a//b"}) {
     CAPTURE(charset);
@@ -39,7 +39,7 @@ TEST_CASE("what is UTF-8 stays so under the name of an 8-bit charset, and of an 
   CHECK(converted("{\"data\":1}", "utf-16") == "{\"data\":1}");
 }
 
-TEST_CASE("a byte order mark says the charset and is no part of the text") {
+TEST_CASE("a byte order mark determines the charset and is removed") {
   CHECK(converted("\xEF\xBB\xBFhi", "") == "hi");
   CHECK(converted("\xEF\xBB\xBFgrün", "iso-8859-1") == "grün");
   CHECK(converted(std::string_view("\xFF\xFEh\0i\0", 6), "") == "hi");
@@ -48,7 +48,7 @@ TEST_CASE("a byte order mark says the charset and is no part of the text") {
   CHECK(converted(std::string_view("\xFF\xFE\0\0h\0\0\0", 8), "") == "h");
 }
 
-TEST_CASE("what is in no known charset, or not in the one it names, is refused") {
+TEST_CASE("text is rejected if its charset is unknown or does not match its bytes") {
   CHECK(converted("\xFC", "klingon") == "!unsupported");
   CHECK(converted("\xFC", "latin1//TRANSLIT") == "!unsupported");
   CHECK(converted("\xFC", std::string(1000, 'x')) == "!unsupported");
@@ -66,7 +66,7 @@ TEST_CASE("long text is converted whole") {
   CHECK(converted(latin, "iso-8859-1") == utf8);
 }
 
-TEST_CASE("only what may be something else is looked at") {
+TEST_CASE("only text that may not be plain UTF-8 is inspected") {
   CHECK_FALSE(needsConversion("", ""));
   CHECK_FALSE(needsConversion("{}", ""));
   CHECK(needsConversion("", "latin1"));

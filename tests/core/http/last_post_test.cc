@@ -46,7 +46,7 @@ constexpr std::array kEnds = {
               "\r\npublish-deadline:123 \r\nAuthorization: Bearer 12\r\nX-Request-ID: a\r\n\r\n"},
 };
 
-TEST_CASE("a POST with the lines of the last one is recognised, whatever its path and length") {
+TEST_CASE("a POST with the headers of the last one is recognised, whatever its path and length") {
   for (const auto& [before, behind] : kEnds) {
     LastPost last;
     REQUIRE_FALSE(parsed(std::string("POST /publish/a?x") + before + "12" + behind, &last).empty());
@@ -74,7 +74,7 @@ TEST_CASE("a POST with another idempotency key and deadline is recognised, but n
   CHECK(recognised(last, head("k\r\nA:", "200", "a")).empty());
 }
 
-TEST_CASE("of a head that is changed at random, nothing is recognised that the parser reads otherwise") {
+TEST_CASE("the fast path agrees with the parser on randomly mutated request heads") {
   std::mt19937 random(1);
   constexpr std::string_view kBytes("0123456789 \t\r\n:#?/,+-aP\x7f\x80\xff\0", 27);
   LastPost last;

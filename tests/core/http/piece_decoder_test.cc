@@ -15,7 +15,7 @@ PieceDecoder ofChunks() {
 
 }  // namespace
 
-TEST_CASE("a body in pieces ends at its length, however large that is") {
+TEST_CASE("a streamed body ends at its length, however large that is") {
   HeadFields head;
   CHECK(PieceDecoder(head).state() == Parse::Done);
   std::string scratch;
@@ -32,7 +32,7 @@ TEST_CASE("a body in pieces ends at its length, however large that is") {
   CHECK(large.state() == Parse::NeedMore);
 }
 
-TEST_CASE("a body in pieces may have a million chunks of one byte") {
+TEST_CASE("a streamed body may have a million chunks of one byte") {
   std::string thousand;
   for (int i = 0; i < 1000; ++i) thousand += "1\r\nx\r\n";
   auto decoder = ofChunks();
@@ -46,7 +46,7 @@ TEST_CASE("a body in pieces may have a million chunks of one byte") {
   CHECK(decoder.state() == Parse::NeedMore);
 }
 
-TEST_CASE("earlier data of a body in pieces buys no endless extension or trailer") {
+TEST_CASE("chunk extensions and trailers stay limited, however much data preceded them") {
   for (const std::string line : {"1;", "0\r\nTrailer: "}) {
     auto decoder = ofChunks();
     std::string scratch;

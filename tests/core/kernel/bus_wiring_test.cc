@@ -25,7 +25,7 @@ struct Wired : test::HttpWorld {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Wired, "warnings of plugins come to the board, and go") {
+TEST_CASE_FIXTURE(Wired, "plugin warnings are added to the warning board and removed again") {
   wire();
   say(Warned{"peer-lost", "a peer is gone", "hamburg", false});
   CHECK(warnings.rows(control.now()).size() == 1);

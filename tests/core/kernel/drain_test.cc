@@ -84,7 +84,7 @@ TEST_CASE_FIXTURE(Leaving, "a drain takes its steps in order, each when the one 
   CHECK(steps == Steps{"close port", "end streams", "end turns", "gone"});
 }
 
-TEST_CASE_FIXTURE(Leaving, "the port opens again while a peer has to come back, and closes behind it") {
+TEST_CASE_FIXTURE(Leaving, "the port reopens while a peer needs to reconnect, and closes afterward") {
   begin();
   loop.advance(1s);
   steps.clear();
@@ -96,8 +96,7 @@ TEST_CASE_FIXTURE(Leaving, "the port opens again while a peer has to come back, 
   CHECK(steps == Steps{"open port", "close port"});
 }
 
-TEST_CASE_FIXTURE(Leaving,
-                  "a node with events that a peer lacks says whom it waits for, and goes once the peer has them") {
+TEST_CASE_FIXTURE(Leaving, "a draining node names the peers that lack its events, and exits once they have them") {
   addPeer("hamburg", true);
   appends.appended(7);
   begin();

@@ -10,7 +10,7 @@
 using namespace sse;
 using kernel::HttpPorts;
 
-TEST_CASE("a port that another node has is refused, however many loops share it") {
+TEST_CASE("a port that another node uses is rejected, with any number of loops") {
   test::FakeMemory memory;
   conformance::FakeMetrics metrics;
   const auto free = test::Sample{{{"http.address", "127.0.0.1"}, {"http.port", "0"}}}.values();
@@ -25,7 +25,7 @@ TEST_CASE("a port that another node has is refused, however many loops share it"
   CHECK(refused.error().code == Code::System);
 }
 
-TEST_CASE("what is wrong with the ports is found without opening one") {
+TEST_CASE("invalid port settings are detected without opening a port") {
   test::FakeMemory memory;
   conformance::FakeMetrics metrics;
   const auto values = test::Sample{

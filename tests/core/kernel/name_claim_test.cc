@@ -6,7 +6,7 @@
 
 namespace sse::kernel {
 
-TEST_CASE("a name belongs to one node of the host, until that is gone") {
+TEST_CASE("a name belongs to one node on the host until that node exits") {
   const auto name = "name-claim-test-" + std::to_string(::getpid());
   NameClaim second;
   {

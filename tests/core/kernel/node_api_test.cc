@@ -57,7 +57,8 @@ struct SharedApi : test::Node {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(SharedApi, "a connection goes to the transport that takes its protocol, on the control thread") {
+TEST_CASE_FIXTURE(SharedApi,
+                  "an upgraded connection is passed to the transport for its protocol, on the control thread") {
   REQUIRE(
       run(kernel::PluginCatalogue({}, kCourierAlone), {.discovery = {}, .transport = {"courier"}, .auth = {}}).empty());
   api.usePlugins();
@@ -71,7 +72,7 @@ TEST_CASE_FIXTURE(SharedApi, "a connection goes to the transport that takes its 
   CHECK(taken == "hello");
 }
 
-TEST_CASE_FIXTURE(SharedApi, "a node that is not ready tells the reason, also while it starts") {
+TEST_CASE_FIXTURE(SharedApi, "a node that is not ready reports the reason, also while it starts") {
   CHECK(api.shared().notReady() == "starting: no keys");
   api.shared().state = publish::NodeState::Ready;
   CHECK(api.shared().notReady() == "no keys");

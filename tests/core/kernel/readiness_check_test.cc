@@ -46,7 +46,7 @@ TEST_CASE_FIXTURE(Checked, "each change of readiness is logged once") {
   CHECK(log.lines("not-ready")[0].text == "no keys");
 }
 
-TEST_CASE_FIXTURE(Checked, "the warning of a node that is not ready has the newest reason, and goes") {
+TEST_CASE_FIXTURE(Checked, "the not-ready warning has the latest reason, and clears when the node is ready") {
   run({});
   run({false, "no keys"});
   run({false, "no peers"});
@@ -59,7 +59,7 @@ TEST_CASE_FIXTURE(Checked, "the warning of a node that is not ready has the newe
   CHECK(warnings.rows(loop.now()).empty());
 }
 
-TEST_CASE_FIXTURE(Checked, "what a young node lacks is reported only after some time") {
+TEST_CASE_FIXTURE(Checked, "a newly started node logs that it is not ready only after a delay") {
   run({false, "no keys"});
   CHECK(check.reason() == "no keys");
   CHECK(log.lines().empty());
@@ -68,7 +68,7 @@ TEST_CASE_FIXTURE(Checked, "what a young node lacks is reported only after some 
   CHECK(log.lines("not-ready").size() == 1);
 }
 
-TEST_CASE_FIXTURE(Checked, "a node that starts or drains is not ready, and that is no news") {
+TEST_CASE_FIXTURE(Checked, "a starting or draining node is not ready, and does not log that") {
   for (const auto now : {NodeState::Starting, NodeState::Draining}) {
     state = now;
     run({});
@@ -77,7 +77,7 @@ TEST_CASE_FIXTURE(Checked, "a node that starts or drains is not ready, and that 
   CHECK(log.lines().empty());
 }
 
-TEST_CASE_FIXTURE(Checked, "the reason of a leaving node stays") {
+TEST_CASE_FIXTURE(Checked, "a draining node keeps its readiness reason") {
   state = NodeState::Leaving;
   check.setReason("draining: waits for b");
   run({false, "no keys"});

@@ -59,7 +59,7 @@ struct Reloaded : test::Node {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Reloaded, "a configuration that a plugin or the port refuses changes nothing") {
+TEST_CASE_FIXTURE(Reloaded, "a configuration that a plugin or the port rejects changes nothing") {
   take({{"log.level", "debug"}, {"jwt.issuer", "worse"}, {"tls.certificate", "/no.pem"}, {"tls.key", "/no.key"}});
   CHECK(applied.empty());
   CHECK(refused() == 1);
@@ -69,7 +69,7 @@ TEST_CASE_FIXTURE(Reloaded, "a configuration that a plugin or the port refuses c
   CHECK(warnings.rows(loop.now()).size() == 1);
 }
 
-TEST_CASE_FIXTURE(Reloaded, "a good configuration is applied, and ends the warning of a refused one") {
+TEST_CASE_FIXTURE(Reloaded, "a valid configuration is applied, and clears the warning about a rejected one") {
   reload.refuse({"no such file"});
   take({{"log.level", "debug"}});
   CHECK(applied == std::vector<std::string>{"debug"});
@@ -78,7 +78,7 @@ TEST_CASE_FIXTURE(Reloaded, "a good configuration is applied, and ends the warni
   CHECK(warnings.rows(loop.now()).empty());
 }
 
-TEST_CASE_FIXTURE(Reloaded, "options that need a restart are named until they are as they were at the start") {
+TEST_CASE_FIXTURE(Reloaded, "options that need a restart are listed until they are reverted") {
   take({{"http.port", "4711"}});
   REQUIRE(log.lines("reload-needs-restart").size() == 1);
   CHECK(test::has(log.lines("reload-needs-restart")[0].text, "http.port: changed"));

@@ -8,7 +8,7 @@
 
 using namespace sse;
 
-TEST_CASE("a folder of plugins that is none is told, whatever stands there") {
+TEST_CASE("a plugin path that is not a directory causes a warning") {
   const auto warnings = [](const std::string& folder) {
     conformance::FakeLogger log;
     kernel::warnAboutPluginFolders(test::Sample{{{"plugins.path", folder}}}.values(), log);

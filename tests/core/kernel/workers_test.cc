@@ -18,7 +18,7 @@ struct Pools {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Pools, "a plugin's call runs on a worker, and its end on the control thread") {
+TEST_CASE_FIXTURE(Pools, "a plugin's call runs on a worker, and its completion on the control thread") {
   std::promise<bool> ended;
   bool worked = false;
   control.start();
@@ -29,7 +29,7 @@ TEST_CASE_FIXTURE(Pools, "a plugin's call runs on a worker, and its end on the c
   CHECK(workers.stop());
 }
 
-TEST_CASE_FIXTURE(Pools, "pages that were begun are made before the workers end") {
+TEST_CASE_FIXTURE(Pools, "pending pages are rendered before the workers stop") {
   bool made = false;
   workers.runForPage([&] { made = true; });
   CHECK(workers.stop());

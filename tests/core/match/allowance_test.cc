@@ -7,7 +7,7 @@
 using sse::match::Allowance;
 using sse::match::Pattern;
 
-TEST_CASE("an allowance has room for 255 usual patterns") {
+TEST_CASE("an allowance has room for 255 typical patterns") {
   for (const char* text : {"https://:shop.example.com/books/:id", "/users/:id([0-9a-f]{32})/*"}) {
     Allowance allowance;
     for (int n = 0; n < 255; ++n) REQUIRE(Pattern::url(text));
@@ -22,7 +22,7 @@ TEST_CASE("an allowance has room for the longest pattern, and for a count as lon
   CHECK(Pattern::url("/:name(\\w{1,256})"));
 }
 
-TEST_CASE("an expression that is too large uses the allowance up, for as long as that lives") {
+TEST_CASE("an oversized expression exhausts the allowance for its lifetime") {
   {
     Allowance allowance;
     CHECK(!Pattern::url("/(\\w{1,999}-\\w{1,999})"));

@@ -4,7 +4,7 @@
 
 using sse::match::PatternList;
 
-TEST_CASE("the first name or pattern that fits a channel counts") {
+TEST_CASE("the first name or pattern that matches a channel takes precedence") {
   const PatternList list({"prices/eur", "prices/*", "*/eu"});
   CHECK(list.size() == 3);
   CHECK(list.find("prices/eur") == 0);
@@ -14,7 +14,7 @@ TEST_CASE("the first name or pattern that fits a channel counts") {
   CHECK(PatternList().find("news") == 0);
 }
 
-TEST_CASE("a pattern fits every channel with a beginning only if it ends with a star") {
+TEST_CASE("a pattern covers a whole prefix only if it ends with a star") {
   const PatternList list({"prices/eur", "*/eu", "prices/*"});
   CHECK(list.findForAll("prices/eur") == 2);
   CHECK(list.findForAll("prices/") == 2);

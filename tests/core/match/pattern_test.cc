@@ -5,7 +5,7 @@
 using namespace sse;
 using namespace sse::match;
 
-TEST_CASE("a URL pattern fits names that begin with its own text") {
+TEST_CASE("a URL pattern matches only names that start with its literal prefix") {
   struct Case {
     const char* pattern;
     const char* channel;
@@ -42,7 +42,7 @@ TEST_CASE("a URL pattern fits names that begin with its own text") {
   }
 }
 
-TEST_CASE("a right is needed on what all names begin with") {
+TEST_CASE("a pattern requires permission on its literal prefix") {
   for (const auto& [pattern, beginning] : {std::pair{"https://example.com/books/:id", "https://example.com/books/"},
                                            {"https://example.com/books/:id?", "https://example.com/books"},
                                            {"https://example.com/books/:id(\\d+)*", "https://example.com/books"},
@@ -57,7 +57,7 @@ TEST_CASE("a right is needed on what all names begin with") {
   CHECK(Pattern::named(ChannelPattern::wildcard("news/*/eu")->name()).beginning() == "news/");
 }
 
-TEST_CASE("a wrong URL pattern is refused with what was expected") {
+TEST_CASE("the error for an invalid URL pattern says what was expected") {
   CHECK(Pattern::url("/a/(\\d").error().text ==
         "\"/a/(\\d\": path: expected a regular expression such as (\\d+), got \"(\\d\"");
   CHECK(Pattern::url("(").error().code == Code::InvalidArgument);
@@ -69,7 +69,7 @@ TEST_CASE("a wrong URL pattern is refused with what was expected") {
   CHECK(Pattern::url(std::string(2049, 'a')).error().code == Code::InvalidArgument);
 }
 
-TEST_CASE("a pattern that other engines would try for years takes no time") {
+TEST_CASE("a pattern cannot cause catastrophic backtracking") {
   const auto pattern = Pattern::url("/((?:a+)+b)");
   REQUIRE(pattern);
   CHECK(!pattern->matches("/" + std::string(250, 'a')));

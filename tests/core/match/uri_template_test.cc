@@ -9,7 +9,7 @@
 using sse::match::Pattern;
 using Json = nlohmann::json;
 
-TEST_CASE("a URI Template fits the URIs that it expands to") {
+TEST_CASE("a URI Template matches the URIs that it expands to") {
   struct Case {
     const char* text;
     const char* channel;
@@ -41,7 +41,7 @@ TEST_CASE("a URI Template fits the URIs that it expands to") {
   }
 }
 
-TEST_CASE("what is no URI Template is refused") {
+TEST_CASE("an invalid URI Template is rejected") {
   for (const char* text :
        {"news", "{", "{}", "a{b", "{ a}", "{a..b}", "{=a}", "{a:0}", "{a:12345}", "{a*b}", "}{?a}"}) {
     CAPTURE(std::string(text));
@@ -49,7 +49,7 @@ TEST_CASE("what is no URI Template is refused") {
   }
 }
 
-TEST_CASE("a URI Template fits all expansions of the public test data" *
+TEST_CASE("a URI Template matches all expansions of the public test data" *
           doctest::skip(sse::folders::vectors().empty()) * doctest::description("SSE_VECTORS is not set")) {
   const auto folder = sse::folders::vectors();
   int fitting = 0;

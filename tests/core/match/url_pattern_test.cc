@@ -86,7 +86,7 @@ std::optional<Url> urlOf(const Json& inputs) {
 
 }  // namespace
 
-TEST_CASE("the cases of the URL Pattern standard" * doctest::skip(folders::vectors().empty()) *
+TEST_CASE("URL patterns pass the standard's test cases" * doctest::skip(folders::vectors().empty()) *
           doctest::description("SSE_VECTORS is not set")) {
   const auto folder = folders::vectors();
   std::ifstream file(folder + "/patterns/urlpattern.json");

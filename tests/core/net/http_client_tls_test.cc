@@ -47,7 +47,7 @@ class Greeter {
 
 }  // namespace
 
-TEST_CASE("a plugin's HTTP client takes an answer only from a server whose certificate is good for the URL") {
+TEST_CASE("a plugin's HTTP client requires a server certificate that is valid for the URL") {
   test::Certificates files;
   const auto good = files.make("good.pem", "-subj /CN=good -addext subjectAltName=IP:127.0.0.1");
   const auto other_name = files.make("other.pem", "-subj /CN=other -addext subjectAltName=DNS:other.example");

@@ -71,7 +71,7 @@ constexpr Duration kSecond{1'000};
 
 }  // namespace
 
-TEST_CASE("all nodes list the clients of all, and a new node knows them before it is ready") {
+TEST_CASE("every node lists all clients, and a new node has the list before it is ready") {
   Transport transport;
   Node a(transport, "a");
   Node b(transport, "b");
@@ -88,7 +88,7 @@ TEST_CASE("all nodes list the clients of all, and a new node knows them before i
   CHECK(a.told + b.told + late.told == " +ann -ann +bob");
 }
 
-TEST_CASE("a node alone is settled, also if nothing comes back") {
+TEST_CASE("a single node finishes starting even if its notices are not echoed") {
   for (const bool cut : {false, true}) {
     Transport transport;
     Node node(transport, "a");
@@ -100,7 +100,7 @@ TEST_CASE("a node alone is settled, also if nothing comes back") {
   }
 }
 
-TEST_CASE("after lost notices all lists are the same again, and nobody was told as gone") {
+TEST_CASE("lists converge after lost notices, without false leave events") {
   Transport transport;
   Node a(transport, "a");
   Node b(transport, "b");
@@ -121,7 +121,7 @@ TEST_CASE("after lost notices all lists are the same again, and nobody was told 
   CHECK(a.told + b.told + c.told == " -bob +dan +eve");
 }
 
-TEST_CASE("a silent node loses its clients, and gets them back when it speaks again") {
+TEST_CASE("a silent node's clients are removed, and restored when it sends notices again") {
   Transport transport;
   Node a(transport, "a");
   Node b(transport, "b");
@@ -146,7 +146,7 @@ TEST_CASE("a silent node loses its clients, and gets them back when it speaks ag
   CHECK(a.told + b.told + c.told == " -cid +cid");
 }
 
-TEST_CASE("a node whose notices do not come back warns, until they do, and then misses who has gone") {
+TEST_CASE("a node warns while its notices are not echoed, and afterward removes departed clients") {
   Transport transport;
   Node a(transport, "a");
   const auto ended = a.bus.record<WarningEnded>();
@@ -171,7 +171,7 @@ TEST_CASE("a node whose notices do not come back warns, until they do, and then 
   CHECK(ended->size() == 1);
 }
 
-TEST_CASE("a long list comes in parts of a bounded size, at a slow pace, and changes overtake it") {
+TEST_CASE("a long list is sent slowly in bounded parts, and changes overtake it") {
   constexpr std::size_t kClients = 10'000;
   Transport transport;
   Node a(transport, "a");
@@ -210,7 +210,7 @@ TEST_CASE("a stream begins when all nodes list its client") {
   CHECK(known);
 }
 
-TEST_CASE("what is no notice is passed over") {
+TEST_CASE("a malformed notice is ignored") {
   for (const auto* text : {"", "7", "[]", "{}", R"({"by":"a"})", R"({"by":"a","number":"x"})",
                            R"({"by":"a","number":1,"here":[[1,2,3]]})", R"({"by":"a","number":1,"here":[[]]})"}) {
     CAPTURE(text);

@@ -52,7 +52,7 @@ struct Hooked {
 
 }  // namespace
 
-TEST_CASE("a request is repeated for five minutes, then its changes are counted as dropped") {
+TEST_CASE("a request is retried for five minutes, then its changes are counted as dropped") {
   Hooked node;
   node.status = 500;
   node.comes("ann");
@@ -68,7 +68,7 @@ TEST_CASE("a request is repeated for five minutes, then its changes are counted 
   CHECK_FALSE(node.told("ann"));
 }
 
-TEST_CASE("a new sender repeats the last minute, and no more") {
+TEST_CASE("a new sender resends only the last minute") {
   Hooked node;
   node.presence.link(node.senior);
   node.pass(2s);
@@ -82,7 +82,7 @@ TEST_CASE("a new sender repeats the last minute, and no more") {
   CHECK_FALSE(node.told("ann"));
 }
 
-TEST_CASE("a sender still sends what happened before a senior came, if that still holds") {
+TEST_CASE("a sender still sends valid changes from before a senior node joined") {
   Hooked node;
   node.status = 503;
   node.comes("ann");
@@ -99,7 +99,7 @@ TEST_CASE("a sender still sends what happened before a senior came, if that stil
   CHECK_FALSE(node.told("cid"));
 }
 
-TEST_CASE("clients that were there long before this node are no news, but their leaving is") {
+TEST_CASE("clients that joined long before this node started are reported only when they leave") {
   Hooked node;
   const Tag junior = conformance::tagOf("v");
   node.presence.take(PeerPresence{junior, {.whole = true, .here = {{"room", "ann", 1}}}});
@@ -111,7 +111,7 @@ TEST_CASE("clients that were there long before this node are no news, but their 
   CHECK(node.told("channel_vacated"));
 }
 
-TEST_CASE("of too many changes that wait, the oldest are dropped and counted") {
+TEST_CASE("a full queue drops and counts its oldest changes") {
   Hooked node;
   const Move comes{{"room", "ann", 1}, true};
   const Move goes{comes.client, false};

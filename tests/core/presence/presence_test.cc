@@ -104,7 +104,7 @@ class SlowCluster {
 
 }  // namespace
 
-TEST_CASE("a client is there as long as one of its streams") {
+TEST_CASE("a client is present while any of its streams is open") {
   World world;
   world.presence.note({in("room/1", "ann")}, true, true);
   world.presence.note({in("room/1", "ann")}, true, true);
@@ -117,7 +117,7 @@ TEST_CASE("a client is there as long as one of its streams") {
   CHECK(world.presence.roster().size() == 0);
 }
 
-TEST_CASE("one client is told at once, and a storm of them in few messages") {
+TEST_CASE("a single join is announced at once, and a burst is batched") {
   World world;
   const auto changes = world.bus.record<PresenceChanged>();
   world.presence.note({in("room/1", "ann")}, true, true);
@@ -130,7 +130,7 @@ TEST_CASE("one client is told at once, and a storm of them in few messages") {
   CHECK(changes->size() == 2);
 }
 
-TEST_CASE("a node that ends tells what was noted, and nothing after that") {
+TEST_CASE("a stopping node announces its pending changes, and no later ones") {
   World world;
   world.presence.note({in("room/1", "0.1")}, true, false);
   world.take();
@@ -142,7 +142,7 @@ TEST_CASE("a node that ends tells what was noted, and nothing after that") {
   CHECK(world.after(Presence::kReturn * 2).empty());
 }
 
-TEST_CASE("a generated id leaves at once") {
+TEST_CASE("a client with a generated ID leaves at once") {
   World world;
   world.presence.note({in("room/1", "0.1")}, true, false);
   world.presence.note({in("room/1", "0.1")}, false, false);
@@ -162,7 +162,7 @@ TEST_CASE("a client that comes back on another node has not left") {
   CHECK(world.presence.roster().count(in("room/1", "")) == 0);
 }
 
-TEST_CASE("of a client on two nodes, a leave is published unless the other node knew that its own was the last") {
+TEST_CASE("a leave of a client on two nodes is published unless the other node knew that it was the last") {
   World world;
   const auto changes = world.bus.record<PresenceChanged>();
   world.presence.note({in("room/1", "ann")}, true, true);
@@ -196,14 +196,14 @@ TEST_CASE("of a client on two nodes, a leave is published unless the other node 
     world.bus.publish(PeerPresence{kOther, {.whole = true, .here = {in("room/1", "ann")}}});
     CHECK(world.after(Presence::kReturn) == " +ann");
   }
-  SUBCASE("the node keeps no move for ever") {
+  SUBCASE("the record of a move expires") {
     world.after(Presence::kWithheld * 2);
     world.bus.publish(left);
     CHECK(world.after(Presence::kReturn).empty());
   }
 }
 
-TEST_CASE("a page ends up right, however a client's joins and leaves on three nodes cross") {
+TEST_CASE("a page's list is correct however a client's joins and leaves on three nodes interleave") {
   std::vector<unsigned> wrong;
   for (unsigned seed = 0; seed < 3000; ++seed) {
     std::mt19937 random(seed);
@@ -219,7 +219,7 @@ TEST_CASE("a page ends up right, however a client's joins and leaves on three no
   CHECK_MESSAGE(wrong.empty(), wrong.size(), " seeds, first ", wrong.front());
 }
 
-TEST_CASE("the linked node with the smallest tag tells the leaves of a lost one, and its return") {
+TEST_CASE("the linked node with the smallest epoch announces the leaves and rejoins of a lost node's clients") {
   for (const bool smallest : {true, false}) {
     CAPTURE(smallest);
     const auto third = conformance::tagOf("third");
@@ -242,7 +242,7 @@ TEST_CASE("the linked node with the smallest tag tells the leaves of a lost one,
   }
 }
 
-TEST_CASE("a node that took the place of a lost one cannot tell whom that had") {
+TEST_CASE("a lost node's leaves are not left to its replacement, which never knew its clients") {
   const auto third = conformance::tagOf("third");
   World world(std::max(kFirst, third));
   world.link(LinkChanged::State::Connected);
@@ -264,7 +264,7 @@ TEST_CASE("a link that comes back in time changes nothing") {
   CHECK(world.presence.roster().page("room/1", "", 10).clients.front().client == "bob");
 }
 
-TEST_CASE("a peer that asks gets all clients of this node, and later what changes") {
+TEST_CASE("a peer that requests the list receives all local clients, and then the changes") {
   World world;
   const auto changes = world.bus.record<PresenceChanged>();
   world.presence.note({in("room/1", "ann")}, true, true);
@@ -279,14 +279,14 @@ TEST_CASE("a peer that asks gets all clients of this node, and later what change
   CHECK(changes->at(1).change.here == std::vector{in("room/1", "ann")});
 }
 
-TEST_CASE("a channel with more than presence.events clients tells none of them") {
+TEST_CASE("a channel with more than presence.events clients announces no joins or leaves") {
   World world(kFirst, 2);
   for (const auto* name : {"ann", "bob", "cid"}) world.presence.note({in("room/1", name)}, true, true);
   CHECK(world.take().empty());
   CHECK(world.metrics.counter("sse_presence_untold_total", "").value() == 3);
 }
 
-TEST_CASE("a stream begins when the peers list its client, or after a moment") {
+TEST_CASE("a stream begins when the peers list its client, or after a timeout") {
   World world;
   int begun = 0;
   const auto note = [&] { world.presence.note({in("room/1", "ann")}, true, true, [&begun] { ++begun; }); };
@@ -307,7 +307,7 @@ TEST_CASE("a stream begins when the peers list its client, or after a moment") {
   CHECK(begun == 4);
 }
 
-TEST_CASE("a page begins behind a client, and says whether more follow") {
+TEST_CASE("a page of the list starts after a given client, and reports whether more follow") {
   World world;
   for (const auto* name : {"ann", "bob", "cid"}) world.presence.note({in("room/1", name)}, true, true);
   world.presence.note({in("room/2", "dan")}, true, true);
@@ -321,7 +321,7 @@ TEST_CASE("a page begins behind a client, and says whether more follow") {
   CHECK(roster.page("room/3", "", 1).clients.empty());
 }
 
-TEST_CASE("rows of protocols are apart from the node's own, and too long ones are left out") {
+TEST_CASE("protocol entries are kept separately, and oversized ones are omitted") {
   World world;
   const PresentClient hidden{"room/1", "eve", 1, "{}"};
   world.presence.note({in("room/1", "ann"), hidden, {std::string(2049, 'x'), "eve", 1, "{}"}}, true, false);
@@ -332,7 +332,7 @@ TEST_CASE("rows of protocols are apart from the node's own, and too long ones ar
   CHECK(roster.size() == 2);
 }
 
-TEST_CASE("a protocol's client is told as gone only if it does not come back, under another id, in time") {
+TEST_CASE("a protocol's client leaves only if it does not reconnect in time under another ID") {
   World world;
   const auto row = [](const char* id) { return PresentClient{"room/1", id, 1, "{}"}; };
   world.presence.note({row("1")}, true, false);
@@ -384,7 +384,7 @@ TEST_CASE("a protocol entry's events are published only when the peers' lists ag
   }
 }
 
-TEST_CASE("joins and leaves that could not be published are told again, if they still hold") {
+TEST_CASE("joins and leaves that could not be published are retried if they are still valid") {
   World world;
   world.presence.note({in("room/1", "ann")}, true, true);
   CHECK(world.take() == " +ann");
@@ -394,7 +394,7 @@ TEST_CASE("joins and leaves that could not be published are told again, if they 
   CHECK(world.after(Presence::kReturn).empty());
 }
 
-TEST_CASE("presence.channels has names and patterns") {
+TEST_CASE("presence.channels accepts names and patterns") {
   World world;
   CHECK(world.presence.hasPresence("room/1"));
   CHECK(!world.presence.hasPresence("news"));

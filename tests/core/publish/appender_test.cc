@@ -88,7 +88,7 @@ struct Gate {
 
 }  // namespace
 
-TEST_CASE("what becomes of an event, by its source, the node's state and the transport") {
+TEST_CASE("the outcome of an append depends on its source, the node's state and the transport") {
   struct Row {
     Source source;
     const char* serving;  ///< by Way; while the node is ready, draining or closing
@@ -135,11 +135,11 @@ TEST_CASE("the appends of one loop iteration reach the event log together, and n
   CHECK(gate.log.stored == 5);
 }
 
-TEST_CASE("a node without a peer asks for no reports") {
+TEST_CASE("a node without a peer requests no reports") {
   CHECK_FALSE(Gate(Way::Alone).bus.wanted(PeersAcknowledged::kTopic));
 }
 
-TEST_CASE_FIXTURE(Gate, "an event that no peer confirms stays published, and its publisher is told so") {
+TEST_CASE_FIXTURE(Gate, "an event that no peer confirms stays published, and its publisher receives an error") {
   append(Source::Input);
   loop.advance(publish::PeerWaits::kTimeout - Duration(1));
   CHECK(!outcome);
@@ -149,7 +149,7 @@ TEST_CASE_FIXTURE(Gate, "an event that no peer confirms stays published, and its
   CHECK((publish::refusalOf(*outcome).code == Code::Unavailable && book.journal.head() == 1));
 }
 
-TEST_CASE_FIXTURE(Gate, "the repeat of another node's event waits until all peers hold it, also for an input") {
+TEST_CASE_FIXTURE(Gate, "a retry of another node's event waits until all peers hold it, also for an input") {
   const std::string key(24, 'k');
   EventView first;
   first.id = {test::kPeer, 7};

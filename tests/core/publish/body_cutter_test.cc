@@ -29,20 +29,20 @@ void checkCuts(BodyCutter::Kind kind, std::string_view body, const std::vector<s
 
 }  // namespace
 
-TEST_CASE("lines are cut at the same places, however they arrive") {
+TEST_CASE("lines are split at the same offsets, however they arrive") {
   checkCuts(BodyCutter::Kind::Lines, "\xEF\xBB\xBF{}\r\n\n \nü\nlast", {"={}@7", "=ü@13", "=last@17"});
   checkCuts(BodyCutter::Kind::Lines, "a\n\xC3\n", {"=a@2", "!"});
   checkCuts(BodyCutter::Kind::Lines, "a\n" + std::string(110, 'x') + "\n", {"=a@2", "!"});
 }
 
-TEST_CASE("so are blocks, with each kind of line break") {
+TEST_CASE("blocks are split at the same offsets, with each kind of line break") {
   using enum BodyCutter::Kind;
   checkCuts(Blocks, "data: a\n\n: ping\n\nevent:e\nid: 1\ndata\ndata:  b\n\n", {"=a@9", "e=\n b@46"});
   checkCuts(Blocks, "data: a\r\n\r\ndata: b\r\rdata: c", {"=a@10", "=b@20", "=c@27"});
   checkCuts(Blocks, "event: none\n\nevent: gap\ndata: x\n\n", {"!"});
 }
 
-TEST_CASE("text is cut between characters, and never inside a line break") {
+TEST_CASE("text is split between characters, and never inside a line break") {
   using enum BodyCutter::Kind;
   using Events = std::vector<std::string>;
   CHECK(cutUp(Text, "a€\r\nb\r", 1) == Events{"=a@1", "=€@4", "=\r\n@6", "=b@7", "=\r@8"});

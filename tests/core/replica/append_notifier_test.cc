@@ -31,7 +31,7 @@ TEST_CASE_FIXTURE(Appends, "many appends become one message with the newest posi
   CHECK(notifier.newest() == 5);
 }
 
-TEST_CASE_FIXTURE(Appends, "nothing is posted without news or without a subscriber") {
+TEST_CASE_FIXTURE(Appends, "nothing is posted without new events or without a subscriber") {
   notifier.appended(1);
   notifier.notify();
   CHECK(loop.waiting() == 0);

@@ -60,13 +60,13 @@ struct Log {
 TEST_CASE_FIXTURE(Log, "streams with the same pattern share one search") {
   CHECK(search(0) == 100);
   CHECK(wanted->size() == 10);
-  SUBCASE("also one that begins later, in the middle of it") {
+  SUBCASE("a stream that starts later joins the search") {
     CHECK(search(35) == 100);
     CHECK(wanted->size() == 10);
     CHECK(search(100) == 200);
     CHECK(wanted->size() == 20);
   }
-  SUBCASE("not what was found in a channel that was deleted since") {
+  SUBCASE("results are not reused after their channel was deleted") {
     PeerEvents deletion;
     deletion.batch.events.emplace_back().kind = EventKind::DeleteChannel;
     bus.publish(std::move(deletion));
@@ -74,14 +74,14 @@ TEST_CASE_FIXTURE(Log, "streams with the same pattern share one search") {
     CHECK(search(0) == 100);
     CHECK(wanted->size() == 20);
   }
-  SUBCASE("not for long after the last page") {
+  SUBCASE("results expire soon after the last page") {
     loop.advance(replica::LogPages::kSearchLifetime);
     CHECK(search(0) == 100);
     CHECK(wanted->size() == 20);
   }
 }
 
-TEST_CASE_FIXTURE(Log, "streams that ask for the same page at a time get it by one question") {
+TEST_CASE_FIXTURE(Log, "concurrent requests for the same page share one read") {
   int answers = 0;
   for (int i = 0; i < 20; ++i) {
     pages.read({{kRare}, 5, 1005}, [&](const channel::OlderEvents::Page& page) { answers += page.upto == 15 ? 1 : 0; });
@@ -108,24 +108,24 @@ TEST_CASE_FIXTURE(Log, "a page that was read before one of its channels was dele
   CHECK(wanted->size() == requests);
 }
 
-TEST_CASE_FIXTURE(Log, "the log is asked whether it reaches a position") {
+TEST_CASE_FIXTURE(Log, "a query checks whether the log has reached a position") {
   std::optional<bool> reaches;
   const auto ask = [&](std::uint64_t number) { pages.reaches(number + 5, [&](bool answer) { reaches = answer; }); };
-  SUBCASE("which it has") {
+  SUBCASE("the log has the position") {
     ask(1000);
     answer();
     CHECK(reaches == true);
   }
-  SUBCASE("which it does not have") {
+  SUBCASE("the log does not have the position") {
     ask(1001);
     answer();
     CHECK(reaches == false);
   }
-  SUBCASE("which is a number that a client has made up") {
+  SUBCASE("a client has invented the position") {
     ask(std::uint64_t{1} << 63);
     CHECK(reaches == false);
   }
-  SUBCASE("where it does not answer, it may") {
+  SUBCASE("the position is assumed to exist if the log does not respond") {
     ask(1001);
     loop.advance(replica::LogPages::kShortTimeout);
     CHECK(reaches == true);

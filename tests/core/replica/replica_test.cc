@@ -31,7 +31,7 @@ struct Replicated {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Replicated, "events of peers get into the journal once") {
+TEST_CASE_FIXTURE(Replicated, "events of peers are appended to the journal once") {
   receive(1);
   receive(2);
   receive(2);
@@ -40,7 +40,7 @@ TEST_CASE_FIXTURE(Replicated, "events of peers get into the journal once") {
   CHECK(host.metrics().counter("sse_cluster_duplicates_total", "").value() == 1);
 }
 
-TEST_CASE_FIXTURE(Replicated, "a hole is an entry once the node serves, and no event below it is taken") {
+TEST_CASE_FIXTURE(Replicated, "a hole becomes an entry once the node is serving, and earlier events are rejected") {
   state = publish::NodeState::Ready;
   host.bus().publish(PeerEvents{"hamburg", {}, Identity{tagOf("hamburg"), 8}});
   receive(7);
@@ -59,7 +59,7 @@ TEST_CASE_FIXTURE(Replicated, "if the bus drops a part of a sync, all of that co
   CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{tagOf("hamburg"), 8}}));
 }
 
-TEST_CASE_FIXTURE(Replicated, "floors behind the events of a deprecated fill are a gap in their channel") {
+TEST_CASE_FIXTURE(Replicated, "floors after the events of a deprecated fill are a gap in their channel") {
   const Tag hamburg = tagOf("hamburg");
   host.bus().publish(FillChanged{FillChanged::State::Begun, hamburg});
   receive(9, true);
@@ -96,7 +96,7 @@ TEST_CASE_FIXTURE(Replicated, "messages that the bus dropped are a lost range to
   CHECK(journal.history().misses(journal.join("news", 0, 0).log, {{tagOf("hamburg"), 7}}));
 }
 
-TEST_CASE_FIXTURE(Replicated, "peers are told the position at which streams end") {
+TEST_CASE_FIXTURE(Replicated, "peers receive the position at which streams end") {
   const auto endings = host.bus().record<StreamsEnding>();
   receive(1);
   replica.announceEnding(1);
@@ -115,7 +115,7 @@ TEST_CASE_FIXTURE(Replicated, "with a log, the head passes a hole even while the
   CHECK(journal.names().nameOf(journal.head()).number == 9);
 }
 
-TEST_CASE_FIXTURE(Replicated, "with a log, what the bus dropped takes no position of a later event") {
+TEST_CASE_FIXTURE(Replicated, "with a log, a message that the bus dropped does not shift later positions") {
   state = publish::NodeState::Ready;
   auto& journal = replica.journal();
   journal.follow(tagOf("hamburg"), 0, 0);

@@ -9,7 +9,7 @@ using resume::JoinedChannels;
 using test::Book;
 using test::kPeer;
 
-TEST_CASE("channels are asked for by their place in the stream") {
+TEST_CASE("channels are addressed by their index in the stream") {
   Book book(test::limits(2));
   channel::Log* logs[] = {book.join("a"), book.join("b")};
   for (int i = 0; i < 3; ++i) book.publish("b");
@@ -28,7 +28,7 @@ TEST_CASE("channels are asked for by their place in the stream") {
   CHECK_FALSE(channels.misses(1, resume::Seen({{test::kHere, 1}})));
 }
 
-TEST_CASE("only events count that the client may see") {
+TEST_CASE("only events that the client may see are considered") {
   Book book;
   channel::Log* logs[] = {book.join("a")};
   auto what = test::draft("a", "x");

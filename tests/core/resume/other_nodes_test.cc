@@ -41,7 +41,7 @@ struct World {
 
 }  // namespace
 
-TEST_CASE("positions before the first event that was recorded have a checkpoint, too: the empty journal's") {
+TEST_CASE("positions before the first recorded event use the empty journal's checkpoint") {
   World world;
   world.book.publish("c");
   const auto found = world.others.find(kHere, 1);
@@ -49,7 +49,7 @@ TEST_CASE("positions before the first event that was recorded have a checkpoint,
   CHECK(found->position == 0);
 }
 
-TEST_CASE("the own journal's checkpoints are recorded while it grows") {
+TEST_CASE("the local journal's checkpoints are recorded while it grows") {
   World world;
   world.book.publish("c");
   world.loop.advance(250ms);
@@ -60,7 +60,7 @@ TEST_CASE("the own journal's checkpoints are recorded while it grows") {
   CHECK(world.others.find(kHere, 2)->position == 2);
 }
 
-TEST_CASE("a checkpoint is looked for here, then with the peers, then given up") {
+TEST_CASE("a checkpoint lookup tries this node, then the peers, and then gives up") {
   World world;
   resume::CheckpointStore store(kHere, 10min);
   resume::CheckpointFinder finder(world.bus, world.loop, store, 1s);
@@ -95,8 +95,7 @@ TEST_CASE("a checkpoint is looked for here, then with the peers, then given up")
   CHECK(answers.size() == 6);
 }
 
-TEST_CASE(
-    "where a checkpoint from before the position is known, the exact one is asked for, and the known one serves") {
+TEST_CASE("the exact checkpoint is requested, with an earlier one as the fallback") {
   World world;
   resume::CheckpointStore store(kHere, 10min);
   resume::CheckpointFinder finder(world.bus, world.loop, store, 1s);
@@ -116,7 +115,7 @@ TEST_CASE(
   CHECK(answers == std::vector<std::uint64_t>{60, 60});
 }
 
-TEST_CASE("a client is answered when its checkpoint is here") {
+TEST_CASE("a waiting client continues when its checkpoint arrives") {
   World world;
   world.linked = {kPeer};
   world.ask(40);
@@ -125,7 +124,7 @@ TEST_CASE("a client is answered when its checkpoint is here") {
   CHECK(world.answers == 1);
 }
 
-TEST_CASE("a client is answered when the copy of the history that it needs is complete") {
+TEST_CASE("a waiting client continues when the copy of the history that it needs is complete") {
   World world;
   world.say(SyncChanged{true});
   CHECK(world.others.copying());
@@ -139,7 +138,7 @@ TEST_CASE("a client is answered when the copy of the history that it needs is co
   CHECK_FALSE(world.others.copying());
 }
 
-TEST_CASE("a client is answered when the events that it has have come by a link") {
+TEST_CASE("a waiting client continues when the node has received the events that the client has") {
   World world;
   world.linked = {kPeer};
   world.say(CheckpointReceived{{kPeer, 40, {{kPeer, 40}}}});
@@ -155,7 +154,7 @@ TEST_CASE("a client is answered when the events that it has have come by a link"
   CHECK(world.answers == 1);
 }
 
-TEST_CASE("a client is answered when its time is over, and nothing is done meanwhile") {
+TEST_CASE("a waiting client continues at its timeout, without polling meanwhile") {
   World world;
   world.say(CheckpointReceived{{kPeer, 40, {{kPeer, 40}}}});
   const auto timers = world.loop.timers();
@@ -168,7 +167,7 @@ TEST_CASE("a client is answered when its time is over, and nothing is done meanw
   CHECK(world.loop.timers() == timers);
 }
 
-TEST_CASE("of too many clients that wait the last are answered at once") {
+TEST_CASE("clients beyond the waiting limit continue at once") {
   World world;
   world.say(CheckpointReceived{{kPeer, 40, {{kPeer, 40}}}});
   for (std::size_t i = 0; i < OtherNodes::kMaxWaiting; ++i) world.ask(40);

@@ -343,7 +343,7 @@ const Case kCases[] = {
 
 }  // namespace
 
-TEST_CASE("where a returning client starts") {
+TEST_CASE("the planner chooses the correct start for each kind of resuming client") {
   for (const auto& [name, client, change, expected] : kCases) {
     CAPTURE(name);
     NodeB node;
@@ -364,7 +364,7 @@ TEST_CASE("a channel that was evicted after its recovery is recovered again") {
   CHECK(shown(plan(request, node, node)) == "recover orders");
 }
 
-TEST_CASE("a client that takes no gap waits until the log has said whether it keeps the missed events") {
+TEST_CASE("a client that accepts no gap waits until the log has reported whether it keeps the missed events") {
   NodeB node;
   node.log = true;
   ResumeRequest request;
@@ -376,7 +376,7 @@ TEST_CASE("a client that takes no gap waits until the log has said whether it ke
   node.gone(1, 5);
   CHECK(std::get<AskLog>(plan(request, node, node)).keeps_after == 4);
 
-  SUBCASE("the log has answered") { request.log_keeps = false; }
+  SUBCASE("the log has responded") { request.log_keeps = false; }
   SUBCASE("other clients do not wait") { request.takes_gaps = true; }
   CHECK(std::get<Start>(plan(request, node, node)).after == 4);
 }
@@ -398,7 +398,7 @@ TEST_CASE("the last events are counted in memory only as far back as it has the 
   CHECK(std::get<Start>(plan(request, node, node)).after == 7);
 }
 
-TEST_CASE("what is gone is told once, and again when more is gone") {
+TEST_CASE("a loss is reported once, and again when more events are evicted") {
   NodeB node;
   node.gone(0, 4);
   Baseline client;
@@ -410,7 +410,7 @@ TEST_CASE("what is gone is told once, and again when more is gone") {
   CHECK(client.told == std::vector<std::uint64_t>{5, 3});
 }
 
-TEST_CASE("a client that asked for what there is gets no gap for what is gone") {
+TEST_CASE("a client that requested only retained events receives no gap for evicted ones") {
   NodeB node;
   node.gone(0, 4);
   Baseline client;
@@ -419,7 +419,7 @@ TEST_CASE("a client that asked for what there is gets no gap for what is gone") 
   CHECK(client.told == std::vector<std::uint64_t>{4, 0});
 }
 
-TEST_CASE("a long id is told back in part") {
+TEST_CASE("a long ID is truncated before it is echoed") {
   const NodeB node;
   ResumeRequest request;
   request.last_event_ids = {std::string(300, 'x')};

@@ -26,7 +26,7 @@ void check(Result<ChannelPattern> (*make)(std::string_view), const Case& each) {
 
 }  // namespace
 
-TEST_CASE("a star stands for any characters, and for none") {
+TEST_CASE("a star matches zero or more characters") {
   for (const Case& each : {Case{"*", "news", true},
                            {"news/*", "news/eu", true},
                            {"news/*", "news/", true},
@@ -46,7 +46,7 @@ TEST_CASE("a star stands for any characters, and for none") {
   }
 }
 
-TEST_CASE("a variable of a URI Template stands for one value") {
+TEST_CASE("a variable of a URI Template matches one value") {
   for (const Case& each : {Case{"https://example.com/books/{id}", "https://example.com/books/1", true},
                            {"https://example.com/books/{id}", "https://example.com/books/a%20b", true},
                            {"https://example.com/books/{id}", "https://example.com/books/1,2", true},
@@ -58,7 +58,7 @@ TEST_CASE("a variable of a URI Template stands for one value") {
   }
 }
 
-TEST_CASE("what is no pattern is refused with what was expected") {
+TEST_CASE("the error for an invalid pattern says what was expected") {
   CHECK(ChannelPattern::wildcard("news").error().text ==
         "expected a pattern containing *, such as news/*; got \"news\"");
   CHECK(ChannelPattern::uriTemplate("news").error().code == Code::InvalidArgument);
@@ -69,7 +69,7 @@ TEST_CASE("what is no pattern is refused with what was expected") {
   CHECK(ChannelPattern::wildcard(std::string(2049, '*')).error().code == Code::InvalidArgument);
 }
 
-TEST_CASE("a right has to cover all channels that begin as a pattern does") {
+TEST_CASE("a permission must cover all channels with the pattern's prefix") {
   const auto all = [](const std::string& beginning) { return std::string(kEveryChannel) + beginning; };
   CHECK(matchesPattern("news/*", all("news/"), ""));
   CHECK(matchesPattern("news/*", all("news/eu"), ""));

@@ -55,7 +55,7 @@ struct FailsOnce final : TlsClient {
 
 }  // namespace
 
-TEST_CASE("the second address of a name is tried where nobody is at the first") {
+TEST_CASE("a host's second address is tried if the first refuses the connection") {
   Dialing world({kOther, "127.0.0.1"});
   std::vector<std::string> failed;
   world.target.failed = [&](const std::string& address) { failed.push_back(address); };
@@ -64,7 +64,7 @@ TEST_CASE("the second address of a name is tried where nobody is at the first") 
   CHECK(failed == std::vector<std::string>{kOther});
 }
 
-TEST_CASE("a silent address leaves the next one its share of the time") {
+TEST_CASE("an unresponsive address uses only its share of the timeout") {
   Dialing world({kOther, "127.0.0.1"});
   const test::SilentPort silent(world.server.port());
   world.begin();
@@ -76,7 +76,7 @@ TEST_CASE("a silent address leaves the next one its share of the time") {
   CHECK(world.dialer.address() == "127.0.0.1");
 }
 
-TEST_CASE("where no address works, the error has the reason of each, in the same order every time") {
+TEST_CASE("if all addresses fail, the error lists each reason in a stable order") {
   Dialing world({"127.0.0.3", kOther});
   const test::SilentPort silent(world.server.port());
   world.begin();
@@ -92,14 +92,14 @@ TEST_CASE("a numeric address is not looked up, and the error does not repeat it"
   CHECK(world.dial() == "Connection refused");
 }
 
-TEST_CASE("a dial that fails at once is told after the call has returned") {
+TEST_CASE("a dial that fails at once is reported after the call has returned") {
   Dialing world({});
   world.dialer.dial(world.target, {"nonsense"}, [&](auto stream) { world.outcome = std::move(stream); });
   CHECK_FALSE(world.outcome.has_value());
   CHECK(world.end() == "nonsense: expected a numeric address, got \"nonsense\"");
 }
 
-TEST_CASE("a look-up that hangs ends with the time, and its late answer does nothing") {
+TEST_CASE("a hung DNS lookup times out, and its late result is ignored") {
   Dialing world({"127.0.0.1"});
   std::function<void()> answer;
   world.host.offloadWith([&](const auto& work, auto done) {
@@ -113,7 +113,7 @@ TEST_CASE("a look-up that hangs ends with the time, and its late answer does not
   CHECK(world.dialer.address().empty());
 }
 
-TEST_CASE("a handshake that breaks off leads to the next address, and each is checked against the name") {
+TEST_CASE("after an aborted handshake the next address is tried, and verified against the host name") {
   Dialing world({kOther, "127.0.0.1"});
   const test::Endpoint first(world.loop, kOther, world.server.port());
   const auto tls = std::make_shared<FailsOnce>(Error{Code::Unavailable, "Connection reset by peer"});
@@ -123,7 +123,7 @@ TEST_CASE("a handshake that breaks off leads to the next address, and each is ch
   CHECK(tls->fake.names == std::vector<std::string>{"somewhere", "somewhere"});
 }
 
-TEST_CASE("a refused certificate and a server without TLS end the dial with their own error") {
+TEST_CASE("a rejected certificate and a server without TLS end the dial with their own error") {
   for (const auto code : {Code::Unauthenticated, Code::Unsupported}) {
     Dialing world({"127.0.0.3", kOther, "127.0.0.1"});
     const test::Endpoint second(world.loop, kOther, world.server.port());
@@ -134,7 +134,7 @@ TEST_CASE("a refused certificate and a server without TLS end the dial with thei
   }
 }
 
-TEST_CASE("the limit for a silent peer holds for the stream, and not while it connects") {
+TEST_CASE("the timeout for a silent peer applies only after the connection is established") {
   const auto silence_of = [](int fd) {
     int milliseconds = -1;
     socklen_t size = sizeof(milliseconds);
@@ -148,7 +148,7 @@ TEST_CASE("the limit for a silent peer holds for the stream, and not while it co
   CHECK(silence_of(world.outcome->value()->fd()) == 15'000);
 }
 
-TEST_CASE("a dial that is cancelled tells nothing") {
+TEST_CASE("a cancelled dial does not invoke its callback") {
   Dialing world({"127.0.0.1"});
   world.dialer.dial(world.target, [&](auto stream) { world.outcome = std::move(stream); });
   world.dialer.cancel();

@@ -81,7 +81,7 @@ TEST_CASE_FIXTURE(Filling, "without FillChanged, events and holes pass at once, 
   CHECK(got() == "a1 hole a2");
 }
 
-TEST_CASE_FIXTURE(Filling, "a fill is held until it ends, and all parts of its floors come before its events") {
+TEST_CASE_FIXTURE(Filling, "a fill is buffered until it ends, and all parts of its floors come before its events") {
   fill(State::Begun);
   event(id("a", 3));
   event(id("b", 7), false);
@@ -93,7 +93,7 @@ TEST_CASE_FIXTURE(Filling, "a fill is held until it ends, and all parts of its f
   CHECK(got() == "b7 lost(news)a2 lost(sport)a1 lost()c4 a3? caught a3 c4 a4");
 }
 
-TEST_CASE_FIXTURE(Filling, "a hole in a fill is a lost range, which keeps out no event") {
+TEST_CASE_FIXTURE(Filling, "a hole in a fill is a lost range, which excludes no event") {
   fill(State::Begun);
   event(id("a", 1));
   say(PeerEvents{"a", {}, id("a", 2), true});
@@ -101,7 +101,7 @@ TEST_CASE_FIXTURE(Filling, "a hole in a fill is a lost range, which keeps out no
   CHECK(got() == "lost()a2 a1? caught");
 }
 
-TEST_CASE_FIXTURE(Filling, "nothing counts of a fill that breaks") {
+TEST_CASE_FIXTURE(Filling, "an interrupted fill is discarded") {
   fill(State::Begun);
   event(id("a", 9));
   say(FloorsReceived{{{id("a", 9)}, {id("a", 8)}, {}}});
@@ -123,7 +123,8 @@ TEST_CASE_FIXTURE(Filling, "a fill is a sync, however it ends") {
   }
 }
 
-TEST_CASE_FIXTURE(Filling, "news in a fill is of a young donor, of a known epoch, or published meanwhile") {
+TEST_CASE_FIXTURE(Filling,
+                  "an event in a fill is live if its donor is new, its epoch is known, or it was just published") {
   journal.highest = {id("b", 1)};
   fill(State::Begun, true);
   for (const auto& each : {id("a", 1), id("b", 2), id("c", 1), id("c", 2)}) event(each);
@@ -132,7 +133,7 @@ TEST_CASE_FIXTURE(Filling, "news in a fill is of a young donor, of a known epoch
   CHECK(got() == "a1 b2 c1? c2 caught a1 b2 c1");
 }
 
-TEST_CASE_FIXTURE(Filling, "what the donor has lost and this node has had is no lost range") {
+TEST_CASE_FIXTURE(Filling, "a donor's loss is ignored if this node has already received those events") {
   journal.highest = {id("b", 5)};
   fill(State::Begun);
   say(FloorsReceived{{{}, {id("b", 5)}, {{"news", {id("b", 4)}}, {"sport", {id("b", 6)}}}}});
@@ -140,7 +141,7 @@ TEST_CASE_FIXTURE(Filling, "what the donor has lost and this node has had is no 
   CHECK(got() == "lost(sport)b6 caught");
 }
 
-TEST_CASE_FIXTURE(Filling, "what a fill brings beyond the budget is lost in all channels") {
+TEST_CASE_FIXTURE(Filling, "events of a fill that exceed the budget count as lost in all channels") {
   fill(State::Begun);
   SUBCASE("the oldest events") {
     journal.bytes = 3 * sizeof(EventView);
@@ -156,7 +157,7 @@ TEST_CASE_FIXTURE(Filling, "what a fill brings beyond the budget is lost in all 
   }
 }
 
-TEST_CASE_FIXTURE(Filling, "the node of the conformance suite takes a fill, and keeps its floors") {
+TEST_CASE_FIXTURE(Filling, "the node of the conformance suite accepts a fill, and keeps its floors") {
   conformance::ClusterNode node(loop, host);
   fill(State::Begun);
   event(id("a", 3));

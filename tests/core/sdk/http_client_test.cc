@@ -76,7 +76,7 @@ struct TwoAddresses : Web {
 
 }  // namespace
 
-TEST_CASE("a request arrives as it was made, and the answer comes back whole") {
+TEST_CASE("a request and its response are transferred unchanged") {
   Web web;
   web.server.answer = "HTTP/1.1 404 Not Found\r\nX-A: 1\r\nx-a: 2\r\nContent-Length: 4\r\n\r\nnone";
   const auto answer =
@@ -91,7 +91,7 @@ TEST_CASE("a request arrives as it was made, and the answer comes back whole") {
   CHECK(asked.body == "text");
 }
 
-TEST_CASE("a connection is used again, and closed when nobody has used it for 30 seconds") {
+TEST_CASE("a connection is reused, and closed after 30 idle seconds") {
   Web web;
   for (int i = 0; i < 3; ++i) CHECK(web.ask({.url = web.server.url()}).ok());
   CHECK(web.server.connections == 1);
@@ -102,7 +102,7 @@ TEST_CASE("a connection is used again, and closed when nobody has used it for 30
   CHECK(web.server.connections == 2);
 }
 
-TEST_CASE("a request on a connection that the server gave up just then is sent once more, if that does no harm") {
+TEST_CASE("an idempotent request is retried once if the server has just closed its connection") {
   for (const bool repeatable : {true, false}) {
     CAPTURE(repeatable);
     Web web;
@@ -130,7 +130,7 @@ TEST_CASE("a request that fails on a new connection is not sent again") {
   CHECK(web.server.asked.size() == 1);
 }
 
-TEST_CASE("a server that answers too slowly is given up at the time limit, and so are those who wait for it") {
+TEST_CASE("requests to a slow server time out, including queued ones") {
   Web web({.connections = 1});
   web.server.answer.clear();
   const auto slow = web.send({.url = web.server.url(), .timeout = 5s});
@@ -149,7 +149,7 @@ TEST_CASE("a server that answers too slowly is given up at the time limit, and s
   CHECK(patient->answer->ok());
 }
 
-TEST_CASE("an answer that is too large is refused by what its head says") {
+TEST_CASE("an oversized response is rejected based on its headers") {
   Web web({.answer_size = 4});
   const auto answer = web.ask({.url = web.server.url()});
   REQUIRE_FALSE(answer.ok());
@@ -159,7 +159,7 @@ TEST_CASE("an answer that is too large is refused by what its head says") {
   CHECK(web.open.value() == 0);
 }
 
-TEST_CASE("what is no answer, or half of one, is an error that says what came") {
+TEST_CASE("an invalid or truncated response causes an error that describes it") {
   Web web;
   web.server.answer = "SSH-2.0-OpenSSH\r\n\r\n";
   CHECK(web.ask({.url = web.server.url()}).error().text == "expected an HTTP/1.1 response, got \"SSH-2.0-OpenSSH\"");
@@ -172,7 +172,7 @@ TEST_CASE("what is no answer, or half of one, is an error that says what came") 
   CHECK(half->answer->error().text == "the response was truncated");
 }
 
-TEST_CASE("a redirect is an answer and is not followed") {
+TEST_CASE("a redirect is returned instead of followed") {
   Web web;
   web.server.answer = "HTTP/1.1 302 Found\r\nLocation: /elsewhere\r\nContent-Length: 0\r\n\r\n";
   const auto answer = web.ask({.url = web.server.url()});
@@ -205,7 +205,7 @@ TEST_CASE("connections to a server are bounded, and so are the requests that wai
   CHECK(web.server.connections == 2);
 }
 
-TEST_CASE("a name that does not resolve is an error, and so is a host that has no room for the look-up") {
+TEST_CASE("a request fails if its host name does not resolve or the lookup cannot be queued") {
   Web web({}, [](const std::string& name) -> Result<http_client::Addresses> {
     return Error{Code::Unavailable, name + ": Name or service not known"};
   });
@@ -215,7 +215,7 @@ TEST_CASE("a name that does not resolve is an error, and so is a host that has n
         "nowhere.test: too many calls are waiting for a worker thread");
 }
 
-TEST_CASE("where nobody listens, the error names the address") {
+TEST_CASE("the error for a refused connection names the address") {
   Web web;
   const auto url = web.server.url();
   web.server.down();
@@ -224,7 +224,7 @@ TEST_CASE("where nobody listens, the error names the address") {
   CHECK(answer.error().text == "127.0.0.1: Connection refused");
 }
 
-TEST_CASE("a client that is destroyed ends its requests without a word, also from within an answer") {
+TEST_CASE("destroying a client cancels its requests without callbacks, even from within a callback") {
   Web web({.connections = 1});
   web.server.answer.clear();
   const auto under_way = web.get();
@@ -248,7 +248,7 @@ TEST_CASE("a client that is destroyed ends its requests without a word, also fro
   CHECK(other.until([&] { return answered; }));
 }
 
-TEST_CASE("by https nothing is sent before the server has shown a good certificate") {
+TEST_CASE("over HTTPS, nothing is sent before the certificate is verified") {
   const auto tls = std::make_shared<conformance::FakeTls>();
   Web web({.tls = tls});
   tls->failure = Error{Code::Unauthenticated, "TLS certificate verify failed"};
@@ -264,7 +264,7 @@ TEST_CASE("by https nothing is sent before the server has shown a good certifica
   CHECK(plain.error().code == Code::Unsupported);
 }
 
-TEST_CASE("what would spoil a request is refused, and no secret is repeated") {
+TEST_CASE("a malformed request is rejected, and the error contains no secret") {
   Web web;
   for (const auto& [request, text] : std::vector<std::pair<HttpRequest, std::string>>{
            {{.url = "ftp://a/"}, "expected an http or https URL"},
@@ -283,7 +283,7 @@ TEST_CASE("what would spoil a request is refused, and no secret is repeated") {
   }
 }
 
-TEST_CASE("a host without an HTTP client says so") {
+TEST_CASE("a host without an HTTP client returns an error") {
   Web web;
   const auto client = web.host.Host::httpClient({});
   REQUIRE_FALSE(client.ok());
@@ -291,7 +291,7 @@ TEST_CASE("a host without an HTTP client says so") {
   CHECK(client.error().text == "this host offers no HTTP client");
 }
 
-TEST_CASE("an address that says nothing costs its share of the time once, and then the other is the first") {
+TEST_CASE("an unresponsive address causes one delay, and later requests try the other address first") {
   TwoAddresses web(SilentPort::kAddress);
   const SilentPort silent(web.server.port());
   const auto asked = web.send(web.request());
@@ -308,7 +308,7 @@ TEST_CASE("an address that says nothing costs its share of the time once, and th
   CHECK(web.server.connections == 2);
 }
 
-TEST_CASE("after an address whose certificate was refused, the next request begins with another") {
+TEST_CASE("after an address whose certificate was rejected, the next request begins with another") {
   const auto tls = std::make_shared<conformance::FakeTls>();
   Web web({.tls = tls}, [](const std::string&) { return http_client::Addresses{SilentPort::kAddress, "127.0.0.1"}; });
   Endpoint expired(web.loop, SilentPort::kAddress, web.server.port());
@@ -320,7 +320,7 @@ TEST_CASE("after an address whose certificate was refused, the next request begi
   CHECK(web.ask(request)->body == "hello");
 }
 
-TEST_CASE("after a request that got no answer in time, the next begins with another address") {
+TEST_CASE("after a timeout, the next request starts with another address") {
   TwoAddresses web(SilentPort::kAddress);
   Endpoint hangs(web.loop, SilentPort::kAddress, web.server.port());
   const auto asked = web.send(web.request());

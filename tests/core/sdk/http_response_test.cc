@@ -41,7 +41,7 @@ std::string ok(const std::string& rest) { return "HTTP/1.1 200 OK\r\n" + rest; }
 
 }  // namespace
 
-TEST_CASE("an answer is found however its bytes come") {
+TEST_CASE("a response is parsed however its bytes are split") {
   for (std::size_t step = 1; step <= kChunked.size(); ++step) {
     CAPTURE(step);
     ReadAnswer whole(kWhole, step);
@@ -55,7 +55,7 @@ TEST_CASE("an answer is found however its bytes come") {
   }
 }
 
-TEST_CASE("what is no answer by HTTP/1.1 is refused, and told what it was") {
+TEST_CASE("an invalid HTTP/1.1 response is rejected with a description of it") {
   CHECK(refusalOf("SSH-2.0-OpenSSH\r\n\r\n") == "expected an HTTP/1.1 response, got \"SSH-2.0-OpenSSH\"");
   CHECK(refusalOf("\x15\x03\x01\r\n\r\n") == "expected an HTTP/1.1 response, got \"???\"");
   refusalOf("HTTP/2.0 200 OK\r\n\r\n");
@@ -72,7 +72,7 @@ TEST_CASE("what is no answer by HTTP/1.1 is refused, and told what it was") {
   refusalOf(ok("Transfer-Encoding: chunked\r\n\r\nffffffffffffffffff\r\n"));
 }
 
-TEST_CASE("a huge answer is refused before it is there") {
+TEST_CASE("an oversized response is rejected before it has arrived") {
   CHECK(refusalOf(ok("Content-Length: 65537\r\n\r\n")) == "response: expected at most 65536 bytes");
   CHECK(refusalOf(ok("X: " + std::string(17'000, 'x'))) == "response headers: expected at most 16384 bytes");
   refusalOf(ok("\r\n" + std::string(66'000, 'x')));
@@ -82,7 +82,7 @@ TEST_CASE("a huge answer is refused before it is there") {
   refusalOf(chunks);
 }
 
-TEST_CASE("an answer may end with its connection, and only where that is how its length is told") {
+TEST_CASE("closing the connection completes only a response that has no other framing") {
   AnswerReader whole(kLargest);
   CHECK_FALSE(whole.take("HTTP/1.0 200 OK\r\n\r\n{\"allow\"").value().has_value());
   CHECK(whole.end().value().body == "{\"allow\"");
@@ -93,7 +93,7 @@ TEST_CASE("an answer may end with its connection, and only where that is how its
   CHECK(AnswerReader(kLargest).end().error().text == "the connection was closed without a response");
 }
 
-TEST_CASE("interim answers are passed over, and a connection is used again only where nothing speaks against it") {
+TEST_CASE("interim responses are skipped, and a connection is reused only if that is safe") {
   CHECK((*ReadAnswer("HTTP/1.1 100 Continue\r\n\r\n" + kWhole, 7)).status == 200);
   const auto reusable = [](const std::string& bytes) {
     ReadAnswer read(bytes, bytes.size());
@@ -108,7 +108,7 @@ TEST_CASE("interim answers are passed over, and a connection is used again only 
   CHECK_FALSE(reusable(ok("Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n")));
 }
 
-TEST_CASE("some answers have no body whatever their head says") {
+TEST_CASE("responses that cannot have a body have none, regardless of their headers") {
   CHECK((*ReadAnswer("HTTP/1.1 204 No Content\r\n\r\n", 99)).body.empty());
   AnswerReader to_head(kLargest, true);
   const auto answer = to_head.take(ok("Content-Length: 100000\r\n\r\n"));
@@ -118,7 +118,7 @@ TEST_CASE("some answers have no body whatever their head says") {
   CHECK(to_head.reusable());
 }
 
-TEST_CASE("header lines keep their order and values, and a folded line is one") {
+TEST_CASE("header lines keep their order and values, and a folded line is joined") {
   ReadAnswer read(
       "HTTP/1.1 599\r\nSet-Cookie: a=1\r\nnonsense\r\nX:\t one \r\n  two\r\nset-cookie:b=2\r\nContent-Length: "
       "0\r\n\r\n",

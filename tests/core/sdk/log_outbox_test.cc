@@ -37,7 +37,7 @@ struct Publishing {
 
 }  // namespace
 
-TEST_CASE("a publisher is answered once the event is stored and in the journal, in whichever order it is told") {
+TEST_CASE("a publish completes once its event is both stored and in the journal, in either order") {
   Publishing world(2);
   CHECK(world.next() == 1);
   CHECK(world.next() == 2);
@@ -90,7 +90,7 @@ TEST_CASE("an event that the server did not store is sent again after a pause, b
   CHECK(outcomes[2].problem.text == "nats: the event is not stored: no leader");
 }
 
-TEST_CASE("a server without room is told at once, and one that refuses an event again and again after a second") {
+TEST_CASE("a full server is reported at once, and repeated rejections after a second") {
   Publishing world(2);
   CHECK(world.next() == 1);
   CHECK(world.outbox.refused(1, {Code::LimitReached, "no space left on device"}, kStart));
@@ -104,7 +104,7 @@ TEST_CASE("a server without room is told at once, and one that refuses an event 
   CHECK(world.outbox.refused(2, {Code::Unavailable, "no leader"}, kStart + LogOutbox::kLate));
 }
 
-TEST_CASE("an event that can never be stored is refused at once") {
+TEST_CASE("an event that can never be stored is rejected at once") {
   Publishing world(1);
   CHECK(world.next() == 1);
   world.outbox.refused(1, {Code::TooLarge, "too large"}, kStart);
@@ -114,7 +114,7 @@ TEST_CASE("an event that can never be stored is refused at once") {
   CHECK(outcomes[0].problem.code == Code::TooLarge);
 }
 
-TEST_CASE("what was on its way when the connection broke is never sent again") {
+TEST_CASE("events that were in flight when the connection broke are never resent") {
   Publishing world(3);
   CHECK(world.next() == 1);
   CHECK(world.next() == 2);
@@ -132,7 +132,7 @@ TEST_CASE("what was on its way when the connection broke is never sent again") {
   CHECK(world.next() == 0);
 }
 
-TEST_CASE("nobody waits for longer than the timeout, and the answer says what is known") {
+TEST_CASE("a publish fails at its timeout, and the error says whether it may be stored") {
   Publishing world(3);
   CHECK(world.next() == 1);
   CHECK(world.next() == 2);
@@ -147,7 +147,7 @@ TEST_CASE("nobody waits for longer than the timeout, and the answer says what is
   CHECK(outcomes[2].problem.text == "nats: the event is not stored: no server");
 }
 
-TEST_CASE("at most so many events are without an answer") {
+TEST_CASE("the number of unacknowledged events is limited") {
   Publishing world(kMaxSent + 1);
   for (std::size_t i = 1; i <= kMaxSent; ++i) REQUIRE(world.next() == i);
   CHECK(world.next() == 0);
@@ -155,7 +155,7 @@ TEST_CASE("at most so many events are without an answer") {
   CHECK(world.next() == kMaxSent + 1);
 }
 
-TEST_CASE("with another log, an event counts as stored if that log has it") {
+TEST_CASE("after the log is replaced, an event counts as stored if the new log has it") {
   Publishing world(3);
   CHECK(world.next() == 1);
   CHECK(world.next() == 2);
@@ -175,7 +175,7 @@ TEST_CASE("with another log, an event counts as stored if that log has it") {
   CHECK(world.next() == 3);
 }
 
-TEST_CASE("when an input has to repeat an event, its later ones are refused, and those of others are sent") {
+TEST_CASE("when an input has to retry an event, its later ones are rejected, and those of others are sent") {
   Publishing world(0);
   const auto key = std::string(kInputKey) + std::string(20, 'k');
   EventsOffered offered;
@@ -186,7 +186,7 @@ TEST_CASE("when an input has to repeat an event, its later ones are refused, and
   CHECK(world.next() == 1);
   SUBCASE("it is lost") { world.outbox.loseAll(); }
   SUBCASE("the server has no room for it") { world.outbox.refused(1, {Code::LimitReached, "full"}, kStart); }
-  SUBCASE("it is lost, and the next one was about to leave by the same connection") {
+  SUBCASE("it is lost, and the next one was about to be sent on the same connection") {
     CHECK(world.next() == 2);
     world.outbox.lose(1);
     world.outbox.refused(2, {Code::Unavailable, "never sent"}, kStart);

@@ -31,7 +31,7 @@ Pieces unpacked(std::string_view bytes, std::uint64_t number) {
 
 }  // namespace
 
-TEST_CASE("the bytes of a pack stay as they were first stored, and its pieces count back from its number") {
+TEST_CASE("the stored bytes of a pack do not change, and its chunks are numbered back from the last one") {
   const std::string body(300, 'x');
   const auto one = std::string("\x19\0", 2).append(kPieceMark).append("\x2c\x01").append(body);
   const auto stored = one + one;
@@ -44,7 +44,7 @@ TEST_CASE("the bytes of a pack stay as they were first stored, and its pieces co
   CHECK(events[1].body == body);
 }
 
-TEST_CASE("a pack ends at its limits, at another channel, and before what is no piece") {
+TEST_CASE("a pack ends at its limits, at another channel, and before an event that is not a chunk") {
   CHECK(sse::pack::countFitting(piecesOf(2560)) == 256);
   CHECK(sse::pack::countFitting(piecesOf(9, std::string(20'000, 'x'))) == 3);
   CHECK(sse::pack::countFitting(piecesOf(9, std::string(700'000, 'x'))) == 1);
@@ -55,7 +55,7 @@ TEST_CASE("a pack ends at its limits, at another channel, and before what is no 
   CHECK(sse::pack::countFitting(pieces) == 3);
 }
 
-TEST_CASE("a damaged pack is one hole, or pieces that end at its number") {
+TEST_CASE("a damaged pack is one hole, or chunks that end at its number") {
   const auto whole = sse::pack::encode(piecesOf(3));
   for (const auto& bytes : {std::string(), whole + "x", sse::pack::encode(piecesOf(257))}) {
     CHECK(unpacked(bytes, 999).front().kind == sse::EventKind::Hole);
@@ -71,7 +71,7 @@ TEST_CASE("a damaged pack is one hole, or pieces that end at its number") {
   }
 }
 
-TEST_CASE("all pieces of a pack get its answer, in their order") {
+TEST_CASE("all chunks of a pack receive its outcome, in order") {
   sse::LogOutbox outbox({.name = "log", .patience = sse::Duration(1000), .packs = true});
   outbox.offer({1, {piecesOf(3), {}}}, {});
   outbox.offer({4, {piecesOf(2), {}}}, {});

@@ -5,7 +5,7 @@
 
 using namespace sse;
 
-TEST_CASE("a URL is taken apart, and what it holds besides its place is not shown") {
+TEST_CASE("a URL is parsed, and only its origin and path are displayed") {
   const auto url = urlOf("HTTPS://ann:pw@Login.Example:8443/a%2Fb?key=hidden#part");
   REQUIRE(url.ok());
   CHECK(url->tls);
@@ -17,7 +17,7 @@ TEST_CASE("a URL is taken apart, and what it holds besides its place is not show
   CHECK(url->shown() == "https://login.example:8443/a%2Fb");
 }
 
-TEST_CASE("port and path are the scheme's and / where a URL names none") {
+TEST_CASE("a URL defaults to the scheme's port and the path /") {
   for (const auto& [text, authority, port, target] :
        {std::tuple("http://a", "a", 80, "/"), std::tuple("https://a:443/x", "a", 443, "/x"),
         std::tuple("http://a:?q=1", "a", 80, "/?q=1"),
@@ -32,7 +32,7 @@ TEST_CASE("port and path are the scheme's and / where a URL names none") {
   }
 }
 
-TEST_CASE("what is no http or https URL is refused and not repeated") {
+TEST_CASE("a URL that is not HTTP or HTTPS is rejected without being echoed") {
   for (const auto* text :
        {"", "hidden", "ftp://hidden/", "http:hidden", "http://", "https:///hidden", "http://hidden:0/",
         "http://hidden:65536/", "http://hidden:x/", "http://[::1/hidden", "http://[::1]8080/hidden", "http://hid den/",

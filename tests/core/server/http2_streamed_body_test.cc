@@ -20,7 +20,7 @@ struct Http2World : PiecesWorld {
 
 }  // namespace
 
-TEST_CASE("HTTP/2: DATA is handed on as it arrives, all of one read in one call") {
+TEST_CASE("HTTP/2: DATA is forwarded as it arrives, with one call for each read") {
   Http2World world;
   world.client.send(Frames::head(1, "PUT", "/pieces", false) + Frames::data(1, "ab") + Frames::data(1, "cd"));
   world.waitForText("abcd");
@@ -30,7 +30,7 @@ TEST_CASE("HTTP/2: DATA is handed on as it arrives, all of one read in one call"
   CHECK(world.frames.answer(3) == "got 0.");
 }
 
-TEST_CASE("HTTP/2: limits.body holds for other PUTs, and not for a body in pieces") {
+TEST_CASE("HTTP/2: limits.body applies to ordinary PUTs, but not to streamed bodies") {
   Http2World world({.body = 10, .http2 = {}});
   world.put(1, "/pieces", {{"content-length", "1000000"}});
   world.frames.send(1, std::string(1'000'000, 'x'));
@@ -40,7 +40,7 @@ TEST_CASE("HTTP/2: limits.body holds for other PUTs, and not for a body in piece
   CHECK(world.frames.answer(3).find("limits.body") != std::string::npos);
 }
 
-TEST_CASE("HTTP/2: tiny DATA frames are no flood") {
+TEST_CASE("HTTP/2: tiny DATA frames do not count as a flood") {
   Http2World world;
   world.put(1, "/pieces");
   world.frames.send(1, std::string(100'000, 'x'), 1);
@@ -64,7 +64,7 @@ TEST_CASE("HTTP/2: 100 is sent once, when the body is first read") {
   CHECK(world.frames.streams[1].heads == 2);
 }
 
-TEST_CASE("HTTP/2: a body that waits fills its own window, and holds back no other stream") {
+TEST_CASE("HTTP/2: a paused body fills its own window, and blocks no other stream") {
   Http2World world;
   world.put(1, "/pieces/wait");
   world.put(3, "/pieces");
@@ -87,7 +87,7 @@ TEST_CASE("HTTP/2: a body that waits fills its own window, and holds back no oth
   }
 }
 
-TEST_CASE("HTTP/2: who sends beyond its window loses its stream") {
+TEST_CASE("HTTP/2: a stream that exceeds its window is reset") {
   Http2World world;
   world.put(1, "/pieces");
   world.on([&it = world.upload()] { it.pause(); });
@@ -97,7 +97,7 @@ TEST_CASE("HTTP/2: who sends beyond its window loses its stream") {
   CHECK(world.waitForLoss() == PiecesWorld::Lost::Gone);
 }
 
-TEST_CASE("HTTP/2: a body that is reset, too short or without its connection is gone") {
+TEST_CASE("HTTP/2: a body is aborted if it is reset, is too short or loses its connection") {
   Http2World world;
   for (const int id : {1, 3, 5, 7}) world.put(id, "/pieces", {{"content-length", "2"}});
   world.on([&it = world.upload(1)] { it.pause(); });
@@ -109,7 +109,7 @@ TEST_CASE("HTTP/2: a body that is reset, too short or without its connection is 
   CHECK(world.waitForLoss(3) == PiecesWorld::Lost::Gone);
 }
 
-TEST_CASE("HTTP/2: a reader can answer, and so leave, until it is told that its stream is gone") {
+TEST_CASE("HTTP/2: a reader can respond and detach until it is notified that its stream has closed") {
   Http2World world;
   world.put(1, "/pieces");
   auto& upload = world.upload();
@@ -119,7 +119,7 @@ TEST_CASE("HTTP/2: a reader can answer, and so leave, until it is told that its 
   world.on([&] { CHECK(!upload.lost); });
 }
 
-TEST_CASE("HTTP/2: an early answer is followed by NO_ERROR, silence is late, and a pause is not") {
+TEST_CASE("HTTP/2: an early response is followed by NO_ERROR, and a silent body times out unless paused") {
   Http2World world({.body_time_ms = 10, .piece_time_ms = 10, .http2 = {}});
   world.put(1, "/pieces/wait");
   world.on([&it = world.upload()] {

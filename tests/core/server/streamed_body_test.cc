@@ -16,7 +16,7 @@ std::string putHead(std::string_view path, std::string_view more = "Transfer-Enc
 
 }  // namespace
 
-TEST_CASE("chunks are handed on as they arrive, and the connection serves further requests") {
+TEST_CASE("chunks are forwarded as they arrive, and the connection serves further requests") {
   PiecesWorld world;
   world.client.send(post("/before", "x") + putHead("/pieces") + "2\r\nab\r\n3\r\ncd");
   world.waitForText("abcd");
@@ -32,7 +32,7 @@ TEST_CASE("chunks are handed on as they arrive, and the connection serves furthe
   CHECK(text.find("Connection: close") == std::string::npos);
 }
 
-TEST_CASE("limits.body holds for other PUTs, and not for a body in pieces") {
+TEST_CASE("limits.body applies to ordinary PUTs, but not to streamed bodies") {
   PiecesWorld world({.body = 10, .http2 = {}});
   world.client.send(putHead("/pieces", "Content-Length: 3000000\r\n") + std::string(3'000'000, 'x'));
   REQUIRE(world.client.readUntil("got 3000000."));
@@ -64,7 +64,7 @@ TEST_CASE("100 is sent once, when the body is first read") {
   CHECK(world.client.text.find("100 Continue") == world.client.text.rfind("100 Continue"));
 }
 
-TEST_CASE("a paused body stays in the socket, and comes whole and in order afterwards") {
+TEST_CASE("a paused body stays in the socket, and arrives complete and in order afterwards") {
   PiecesWorld world;
   world.client.send(putHead("/pieces/wait", "Content-Length: 1000000\r\n") + "a");
   auto& upload = world.upload();
@@ -93,7 +93,7 @@ TEST_CASE("a paused body stays in the socket, and comes whole and in order after
   world.on([&] { CHECK((upload.text == body)); });
 }
 
-TEST_CASE("a whole body whose client has gone during a pause is still read") {
+TEST_CASE("a complete body is still read if its client disconnected during a pause") {
   PiecesWorld world;
   world.client.send(putHead("/pieces/wait") + "1\r\na\r\n");
   auto& upload = world.upload();
@@ -104,7 +104,7 @@ TEST_CASE("a whole body whose client has gone during a pause is still read") {
   CHECK(world.client.readUntil("got 2."));
 }
 
-TEST_CASE("a reset during a pause is told at once") {
+TEST_CASE("a reset during a pause is reported at once") {
   PiecesWorld world;
   world.client.send(putHead("/pieces"));
   world.on([&it = world.upload()] { it.pause(); });
@@ -112,7 +112,7 @@ TEST_CASE("a reset during a pause is told at once") {
   CHECK(world.waitForLoss() == PiecesWorld::Lost::Gone);
 }
 
-TEST_CASE("a body that is cut off is gone, and earlier answers still arrive") {
+TEST_CASE("a truncated body is aborted, and earlier responses still arrive") {
   const std::string sized = putHead("/pieces", "Content-Length: 3\r\n") + "ab";
   for (const std::string& request : {sized, putHead("/pieces") + "2\r\nab\r\n0\r\n"}) {
     test::ServerWorld world;
@@ -128,7 +128,7 @@ TEST_CASE("a body that is cut off is gone, and earlier answers still arrive") {
   }
 }
 
-TEST_CASE("a bad chunk is told behind the data in front of it") {
+TEST_CASE("a malformed chunk is reported after the data that precedes it") {
   PiecesWorld world;
   world.client.send(putHead("/pieces") + "2\r\nab\r\nno\r\n" + get("/next"));
   REQUIRE(world.client.readToEnd());
@@ -136,7 +136,7 @@ TEST_CASE("a bad chunk is told behind the data in front of it") {
   world.waitForText("ab");
 }
 
-TEST_CASE("an answer before the body's end closes the connection, and the rest is no request") {
+TEST_CASE("an early response closes the connection, and the remaining body is not parsed as a request") {
   PiecesWorld world;
   world.client.send(putHead("/pieces/refuse", "Content-Length: 9000000\r\nExpect: 100-continue\r\n") + get("/inside"));
   world.client.send(std::string(8'000'000, 'x'));
@@ -146,7 +146,7 @@ TEST_CASE("an answer before the body's end closes the connection, and the rest i
   CHECK(world.client.text.ends_with("refused"));
 }
 
-TEST_CASE("a reader that answers inside of a call hears no more") {
+TEST_CASE("a reader that responds within a callback receives no further callbacks") {
   PiecesWorld world;
   world.client.send(putHead("/pieces"));
   auto& upload = world.upload();
@@ -182,7 +182,7 @@ TEST_CASE("only limits.piece_time ends a silent body, and it does not run during
   CHECK(world.metrics.limited_body_time.value() == 0);
 }
 
-TEST_CASE("a POST without a length has no body where the handler says so, and is its connection's last") {
+TEST_CASE("a handler can treat a POST without a length as empty, which closes the connection") {
   PiecesWorld world;
   world.client.send("POST /end HTTP/1.1\r\nHost: h\r\n\r\n" + get("/inside"));
   REQUIRE(world.client.readToEnd());

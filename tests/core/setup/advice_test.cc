@@ -26,7 +26,7 @@ using Ids = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("options of a plugin that is not loaded are told, with what comes of it") {
+TEST_CASE("options of a plugin that is not loaded cause a warning that states the consequence") {
   const auto advice = setup::adviceOn(valuesOf({{"jwt.secret", std::string(32, 's')}, {"jwt.issuer", "me"}}));
   REQUIRE(advice.size() == 1);
   CHECK(std::string(advice[0].id) == "options-unused");
@@ -40,13 +40,13 @@ TEST_CASE("options of a plugin that is not loaded are told, with what comes of i
   CHECK(advised({}).empty());
 }
 
-TEST_CASE("plugins that are never asked are told") {
+TEST_CASE("auth plugins that are never consulted cause a warning") {
   CHECK(advised({{"auth", "open,jwt"}}) == Ids{"auth-never-asked"});
   CHECK(advised({{"auth", "jwt,open"}}).empty());
   CHECK(advised({{"auth", "open,jwt"}, {"open.subscribe", "*"}}).empty());
 }
 
-TEST_CASE("peers that cannot link are told") {
+TEST_CASE("peers that cannot link cause a warning") {
   const Flags peers{{"discovery", "hosts"}, {"hosts.peers", "a:1"}};
   const auto with = [&](const Flags& more) {
     auto flags = peers;
@@ -63,7 +63,7 @@ TEST_CASE("peers that cannot link are told") {
   CHECK(with({{"relay.tls", "prefer"}}).empty());
 }
 
-TEST_CASE("a secret that can be guessed is told") {
+TEST_CASE("a secret that can be guessed causes a warning") {
   CHECK(advised({{"cluster.secret", "1234567"}}) == Ids{"secret-short"});
   CHECK(advised({{"cluster.secret", "12345678"}}).empty());
   CHECK(advised({}).empty());
@@ -77,12 +77,12 @@ TEST_CASE("a secret that ends with white space causes a warning, unless it has s
   CHECK(advised({{"cluster.secret", "1234\n5678\n"}}).empty());
 }
 
-TEST_CASE("a list of origins without CORS is told") {
+TEST_CASE("a list of origins without CORS causes a warning") {
   CHECK(advised({{"http.cors.origins", "https://a.example"}}) == Ids{"cors-off"});
   CHECK(advised({{"http.cors.origins", "https://a.example"}, {"http.cors.enabled", "true"}}).empty());
 }
 
-TEST_CASE("an auth that is open to everybody is told where that is asked for, unless the node is for its host alone") {
+TEST_CASE("open access causes a warning on request, unless the node listens only on loopback") {
   const auto ids = [](Flags flags) {
     Ids ids;
     for (const auto& advice : setup::adviceOn(valuesOf(std::move(flags)), true)) ids.emplace_back(advice.id);
@@ -94,7 +94,7 @@ TEST_CASE("an auth that is open to everybody is told where that is asked for, un
   CHECK(ids({{"auth", "jwt"}}).empty());
 }
 
-TEST_CASE("a protocol is told what the transport does not carry for its applications") {
+TEST_CASE("a protocol causes a warning if the transport lacks a feature that it needs") {
   const auto texts = [](Flags flags, const Guarantees& guarantees) {
     std::string texts;
     for (const auto& advice : setup::adviceOnTransport(valuesOf(std::move(flags)), guarantees)) texts += advice.text;
@@ -108,7 +108,7 @@ TEST_CASE("a protocol is told what the transport does not carry for its applicat
   CHECK(texts({}, {}).empty());
 }
 
-TEST_CASE("what asks for presence is named where the transport does not tell it") {
+TEST_CASE("options that need presence are named if the transport does not support it") {
   const auto why = [](Flags flags, const Guarantees& guarantees, bool protocol = false) {
     const auto values = valuesOf(std::move(flags));
     return setup::whyNoPresence(values, guarantees, setup::askingForPresence(values, protocol));

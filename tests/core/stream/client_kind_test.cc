@@ -46,7 +46,7 @@ void publishAll(World& world) {
 
 }  // namespace
 
-TEST_CASE("an application that sees every block that ends sees events alone") {
+TEST_CASE("a client that dispatches every terminated block sees only real events") {
   World world;
   const auto reader = openRaw(world, ClientKind::Plain);
   CHECK(bodyOf(*reader) == ": \nretry: N\nid: 0-here0000\n");
@@ -54,7 +54,7 @@ TEST_CASE("an application that sees every block that ends sees events alone") {
   CHECK(bodyOf(*reader) == "id: mine\ndata: one\n\nid: 2-here0000\nretry: 77\nid: 3-here0000\ndata: two\n\n");
 }
 
-TEST_CASE("an EventSource gets its position as an event too, and today's blocks") {
+TEST_CASE("an EventSource receives its position both as an ID and as an event") {
   World world;
   const auto reader = openRaw(world, ClientKind::EventSource);
   CHECK(bodyOf(*reader) == ": \nretry: N\nid: 0-here0000\n\nid: 0-here0000\nevent: sse-cluster-position\ndata: {}\n\n");
@@ -63,7 +63,7 @@ TEST_CASE("an EventSource gets its position as an event too, and today's blocks"
         "id: mine\ndata: one\n\nid: 1-here0000\n\nid: 2-here0000\nretry: 77\n\nid: 3-here0000\ndata: two\n\n");
 }
 
-TEST_CASE("clients of each kind on one channel get the bytes of their kind") {
+TEST_CASE("each kind of client on a channel receives its own stream format") {
   World world;
   const auto plain = openRaw(world, ClientKind::Plain);
   const auto command = openRaw(world, ClientKind::KeepsId);
@@ -74,7 +74,7 @@ TEST_CASE("clients of each kind on one channel get the bytes of their kind") {
   CHECK(bodyOf(*command).starts_with("id: mine\ndata: one\n\nid: 1-here0000\n\n"));
 }
 
-TEST_CASE("an event with an id of its own that is sent in pieces comes whole") {
+TEST_CASE("an event with a custom ID arrives intact when it is sent in several writes") {
   World world;
   World::Wish wish;
   wish.kind = ClientKind::Plain;

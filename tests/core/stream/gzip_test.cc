@@ -104,7 +104,7 @@ TEST_CASE("gzip: lines of any length leave the dictionary of any length in place
   }
 }
 
-TEST_CASE("gzip: the oldest packed events are let go") {
+TEST_CASE("gzip: the oldest compressed events are evicted") {
   conformance::FakeMetrics cells;
   stream::Packer packer("", {}, 2, cells);
   const auto make = [] { return channel::Entry::makeFrame(std::string(1 << 20, 'x'), 0); };
@@ -115,7 +115,7 @@ TEST_CASE("gzip: the oldest packed events are let go") {
   CHECK(oldest.expired());
 }
 
-TEST_CASE("gzip: streams that join anywhere and read in bits get all events, and end with the right checksum") {
+TEST_CASE("gzip: streams that join anywhere and read slowly get all events, and end with the right checksum") {
   for (unsigned seed = 0; seed < 4; ++seed) {
     CAPTURE(seed);
     std::mt19937 random(seed);

@@ -28,7 +28,7 @@ int numberIn(const std::string& data) { return std::stoi(data); }
 
 }  // namespace
 
-TEST_CASE("where slow subscribers get the latest event, one that stops gets it, and no gap") {
+TEST_CASE("with the slow policy `latest`, a stalled subscriber receives the latest event and no gap") {
   World world(limitsWith(channel::Slow::Latest, 1));
   auto channels = std::vector<std::string>{"a"};
   SUBCASE("one channel") {}
@@ -58,7 +58,7 @@ TEST_CASE("a slow reader of a pattern gets the latest event of each channel") {
   CHECK(numberIn(data[data.size() - 3]) == 198);
 }
 
-TEST_CASE("where slow subscribers skip, one that stops is told what it misses, and goes on") {
+TEST_CASE("with the slow policy `skip`, a stalled subscriber receives a gap and continues") {
   World world(limitsWith(channel::Slow::Skip, 50));
   const auto reader = world.open(tight({"a"}));
   for (int i = 1; i <= 200; ++i) world.publish("a", big(i));
@@ -72,7 +72,7 @@ TEST_CASE("where slow subscribers skip, one that stops is told what it misses, a
   CHECK(data.end() - gap == 51);
 }
 
-TEST_CASE("a slow reader whose own message or end it may have missed is closed, whatever the policy") {
+TEST_CASE("a slow reader that may have missed a direct message or an end is closed under every policy") {
   auto slow = channel::Slow::Latest;
   SUBCASE("latest") {}
   SUBCASE("skip") { slow = channel::Slow::Skip; }

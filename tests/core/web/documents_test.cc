@@ -49,7 +49,7 @@ TEST_CASE("a page's policy names the hashes of its own style and script, and let
   }
 }
 
-TEST_CASE("a page is one text that refers to nothing elsewhere") {
+TEST_CASE("a page is self-contained, without external references") {
   CHECK(kConsolePage.text.size() <= 70'000);
   for (const auto* page : {&kConsolePage, &kStartPage, &kStartPageWithConsole}) {
     const auto html = page->text;
@@ -64,7 +64,7 @@ TEST_CASE("a page is one text that refers to nothing elsewhere") {
   }
 }
 
-TEST_CASE("the start page leads to the console where that is served, else it says how to have it") {
+TEST_CASE("the start page links to the console, or explains how to enable it") {
   constexpr std::string_view kLink = "href=\"console\"";
   constexpr std::string_view kOption = "console.enabled";
   CHECK(kStartPageWithConsole.text.find(kLink) != std::string_view::npos);
@@ -83,7 +83,7 @@ TEST_CASE("the browser client exports three functions and imports nothing") {
   CHECK(text.find("EventParser = class") != std::string_view::npos);
 }
 
-TEST_CASE("each document has a quoted tag of its own") {
+TEST_CASE("each document has its own quoted ETag") {
   std::set<std::string_view> tags;
   for (const auto* each : {&kConsolePage, &kStartPage, &kStartPageWithConsole, &kEventsModule}) {
     CHECK(each->etag.size() == 18);

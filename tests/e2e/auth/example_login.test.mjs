@@ -32,7 +32,7 @@ async function node(stage, { keys = [], users = ready, ...more } = {}) {
 }
 
 scenario(
-  'a password is checked, and a refusal names the challenge of each plugin',
+  'a password is checked, and a rejection names the challenge of each plugin',
   async (stage) => {
     const key = await newToken({ publish: '*' });
     const server = await node(stage, { keys: [key] });
@@ -52,7 +52,7 @@ scenario(
 );
 
 scenario(
-  'a reload ends the streams of users who are gone',
+  'a reload ends the streams of removed users',
   async (stage) => {
     const users = join(folder(stage), 'users.json');
     copyFileSync(ready, users);

@@ -20,7 +20,7 @@ const post = async (node, token) =>
 /** The same signer, whose tokens name another algorithm. */
 const named = (signer, alg) => Object.assign(new Signer(), signer, { header: { ...signer.header, alg } });
 
-scenario('Ed25519 is a name of what EdDSA names, for keys and for tokens', async (stage) => {
+scenario('Ed25519 is an alias of EdDSA in keys and tokens', async (stage) => {
   const path = folder(stage);
   const signers = await Promise.all(['EdDSA', 'Ed25519'].map((alg) => Signer.make(alg, `key of ${alg}`)));
   const file = join(path, 'jwks.json');
@@ -33,7 +33,7 @@ scenario('Ed25519 is a name of what EdDSA names, for keys and for tokens', async
   }
 });
 
-scenario('Ed448 names its own curve alone', async (stage) => {
+scenario('Ed448 accepts only its own curve', async (stage) => {
   const part = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
   const path = folder(stage);
   const pairs = ['ed25519', 'ed448'].map((type) => generateKeyPairSync(type));
@@ -78,7 +78,7 @@ async function cachedKeys(stage) {
   return cache;
 }
 
-scenario('a token is not refused for good by keys that a cache had before it was asked', async (stage) => {
+scenario('a stale JWKS from a cache does not reject a token permanently', async (stage) => {
   const [one, two] = await Promise.all(['1', '2'].map((kid) => Signer.make('ES256', kid)));
   const cache = await cachedKeys(stage);
   cache.keys = [one.jwk];
@@ -101,7 +101,7 @@ scenario('a token is not refused for good by keys that a cache had before it was
   assert.deepEqual([...new Set(cache.asked.map((headers) => headers['cache-control']))], ['no-cache']);
 });
 
-scenario('Max-Age counts in any case, and on a line of its own', async (stage) => {
+scenario('Max-Age is recognized in any letter case, and in a separate header', async (stage) => {
   const signer = await Signer.make('ES256', '1');
   const cache = await cachedKeys(stage);
   cache.keys = [signer.jwk];
@@ -110,7 +110,7 @@ scenario('Max-Age counts in any case, and on a line of its own', async (stage) =
   await until('keys are fetched again', () => cache.asked.length >= 3, 10000);
 });
 
-scenario('a node that takes tokens made for others says so, at start and by check', async (stage) => {
+scenario('start and check warn if tokens for any audience are accepted', async (stage) => {
   const warned = /jwt-any-audience/;
   const node = await stage.node({ auth: ['jwt'], jwt: { secret } });
   await until('it is told', () => warned.test(node.log));
@@ -124,7 +124,7 @@ scenario('a node that takes tokens made for others says so, at start and by chec
   for (const quiet of [good, own]) assert.doesNotMatch(quiet.log, warned);
 });
 
-scenario('a byte order mark in front of a secret, a token file or a configuration is no part of it', async (stage) => {
+scenario('a byte order mark is ignored in a secret, a token file and a configuration', async (stage) => {
   const path = folder(stage);
   const mark = '\ufeff';
   const file = (name, content) => (writeFileSync(join(path, name), mark + content), join(path, name));

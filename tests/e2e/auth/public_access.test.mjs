@@ -14,7 +14,7 @@ const readers = { open: { subscribe: ['*'] }, jwt: { secret } };
 const post = (node, token, channel = 'news') =>
   call(node, 'POST', `/publish/${channel}`, { body: 'x', headers: { ...text, ...(token && bearer(token)) } });
 
-scenario('everybody reads and only the backend publishes, in either order of the plugins', async (stage) => {
+scenario('anyone can subscribe and only the backend can publish, in either order of the plugins', async (stage) => {
   for (const auth of [
     ['jwt', 'open'],
     ['open', 'jwt'],
@@ -36,7 +36,7 @@ scenario('everybody reads and only the backend publishes, in either order of the
   }
 });
 
-scenario('a token adds its channels to those that everybody reads', async (stage) => {
+scenario('a token grants its channels in addition to the public ones', async (stage) => {
   const key = await newToken({ name: 'bob', subscribe: 'user-{sub}' });
   const token = { file: new TokenFile(stage, key).path };
   const node = await stage.node({ auth: ['open', 'token'], token, open: { subscribe: ['news', 'public/*'] } });
@@ -48,7 +48,7 @@ scenario('a token adds its channels to those that everybody reads', async (stage
   assertProblem(await call(node, 'GET', '/subscribe/other'), 401);
 });
 
-scenario('OPEN_SUBSCRIBE=* lets strangers read and nothing else, without another plugin', async (stage) => {
+scenario('OPEN_SUBSCRIBE=* alone lets anonymous clients subscribe and nothing else', async (stage) => {
   const node = await stage.node({}, { env: { OPEN_SUBSCRIBE: '*' } });
   assert.equal((await stage.subscribe(node, '/subscribe/news')).status, 200);
   const answer = await post(node);
@@ -56,14 +56,14 @@ scenario('OPEN_SUBSCRIBE=* lets strangers read and nothing else, without another
   assert.match(answer.headers['www-authenticate'], /^Bearer/);
 });
 
-scenario('without lists everybody does everything, as before', async (stage) => {
+scenario('without channel lists, anonymous clients have every permission', async (stage) => {
   const node = await stage.node({});
   assert.equal((await post(node)).status, 200);
   assert.equal((await call(node, 'GET', '/status')).status, 200);
   await node.logged(/auth-open/);
 });
 
-scenario('an empty list or variable is refused at start', async (stage) => {
+scenario('an empty list or variable is rejected at startup', async (stage) => {
   for (const list of ['subscribe', 'publish', 'admin']) {
     for (const empty of [[], '']) {
       const node = stage.prepare({ open: { subscribe: ['*'], [list]: empty } });
@@ -79,7 +79,7 @@ scenario('an empty list or variable is refused at start', async (stage) => {
   }
 });
 
-scenario('nodes that let strangers only read link by a secret, and not without', async (stage) => {
+scenario('nodes that restrict anonymous clients need a cluster secret to link', async (stage) => {
   const config = { auth: ['jwt', 'open'], jwt: { secret }, open: { subscribe: ['*'], admin: ['*'] } };
   const nodes = await stage.pair({ ...config, cluster: { secret: 'the secret of these nodes' } });
   const reader = await stage.subscribe(nodes[1], '/subscribe/news');

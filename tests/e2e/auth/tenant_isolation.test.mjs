@@ -13,7 +13,7 @@ import { until } from '../../harness/wait.mjs';
 const countOf = (answers, status) => answers.filter((answer) => answer.status === status).length;
 const reader = await user('bob', { publish: ['bob/*'], admin: ['bob/*'], subscribe: ['ann/*'] });
 
-scenario('open PUTs count for their user, and an ended one frees its place', async (stage) => {
+scenario("open PUTs count toward their user's limit until they end", async (stage) => {
   const node = await tenantNode(stage, { limits: { writers_per_identity: 3, streams_per_identity: 1 } });
   const open = [1, 2, 3].map((n) => new Put(stage, node, `/publish/bob/${n}`, { ...text, ...bob }).write('x'));
   const runState = async (n) => (await call(node, 'GET', `/channels/bob/${n}`, { headers: bob })).json().growth;
@@ -26,7 +26,7 @@ scenario('open PUTs count for their user, and an ended one frees its place', asy
   assert.equal((await put(node, '/publish/bob/4', 'x', { ...text, ...bob })).status, 200);
 });
 
-scenario('unfinished lines have an allowance, of which one user gets half', async (stage) => {
+scenario('unfinished lines have a budget, of which one user gets half', async (stage) => {
   const node = await tenantNode(stage, { limits: { unfinished_lines: '4MiB' } });
   const line = `"${'x'.repeat(900_000)}`;
   const begin = (who, name) => new Put(stage, node, `/publish/${name}`, { ...ndjson, ...who }).write(line);
@@ -38,7 +38,7 @@ scenario('unfinished lines have an allowance, of which one user gets half', asyn
   assert.equal((await begin(ann, 'ann/1').end('"\n')).status, 200);
 });
 
-scenario('large bodies that nobody has vouched for yet have an allowance', async (stage) => {
+scenario('large unauthenticated bodies have a budget', async (stage) => {
   const node = await tenantNode(stage, { limits: { unfinished_lines: '8MiB' } });
   const lines = ['POST /v1/stream/ann/s HTTP/1.1', 'Host: h', `Content-Length: ${3 << 20}`, 'Expect: 100-continue'];
   const head = `${lines.join('\r\n')}\r\n\r\n`;
@@ -56,7 +56,7 @@ scenario('large bodies that nobody has vouched for yet have an allowance', async
 });
 
 for (const path of ['/events?channel=ann/s&wait=2m&last=0', '/v1/stream/ann/s?offset=now&live=long-poll']) {
-  scenario(`a poll whose client has gone frees its place: ${path}`, async (stage) => {
+  scenario(`a poll whose client has disconnected frees its slot: ${path}`, async (stage) => {
     const node = await tenantNode(stage, { limits: { streams_per_identity: 2 }, durable: { long_poll: '2m' } });
     await expect(201, node, 'PUT', 'ann/s', '', ann);
     const subscribers = async () => (await call(node, 'GET', '/channels/ann/s', { headers: ann })).json().subscribers;
@@ -70,7 +70,7 @@ for (const path of ['/events?channel=ann/s&wait=2m&last=0', '/v1/stream/ann/s?of
   });
 }
 
-scenario('the rate counts beginnings, last events, streams and forks', async (stage) => {
+scenario('the rate limit counts run starts, final events, streams and forks', async (stage) => {
   const node = await tenantNode(stage, { limits: { publish_rate: 5 } });
   const someone = (name) => user(name, { publish: ['*'], subscribe: ['*'] });
   await expect(201, node, 'PUT', 'source', '', await someone('owner'));
@@ -91,7 +91,7 @@ scenario('the rate counts beginnings, last events, streams and forks', async (st
   assert.ok(Date.now() - began > 1500, 'writers are held back');
 });
 
-scenario('the rate refuses no read, and no stop or close', async (stage) => {
+scenario('the rate limit does not apply to reads, stops or closes', async (stage) => {
   const node = await tenantNode(stage, { limits: { publish_rate: 3 } });
   await expect(201, node, 'PUT', 'ann/s', 'a', { ...ann, 'stream-ttl': 8 });
   const writer = new Put(stage, node, '/publish/ann/run', { ...text, ...ann }).write('a');
@@ -107,7 +107,7 @@ scenario('the rate refuses no read, and no stop or close', async (stage) => {
   assert.equal((await writer.answer()).status, 409);
 });
 
-scenario("a refusal is the same whatever another tenant's channel is", async (stage) => {
+scenario("a rejection reveals nothing about another tenant's channel", async (stage) => {
   const node = await tenantNode(stage);
   await post(node, ann, '/publish/ann/plain');
   await post(node, ann, '/publish/ann/listed/clients');
@@ -139,7 +139,7 @@ scenario("a refusal is the same whatever another tenant's channel is", async (st
   }
 });
 
-scenario('a chain of empty forks ends at 32', async (stage) => {
+scenario('a chain of empty forks is limited to 32', async (stage) => {
   const node = await tenantNode(stage);
   await expect(201, node, 'PUT', 'bob/0', '', bob);
   for (let n = 1; n <= 33; n += 1) {
@@ -148,7 +148,7 @@ scenario('a chain of empty forks ends at 32', async (stage) => {
 });
 
 scenario(
-  "forks take nothing from the source's producers, and a deleted one frees its place",
+  "forks do not count toward the source's producers, and deleting one frees its slot",
   async (stage) => {
     const node = await tenantNode(stage);
     await expect(201, node, 'PUT', 'ann/s', 'a', ann);
@@ -165,7 +165,7 @@ scenario(
   { seconds: 90 },
 );
 
-scenario('a repeated PUT of a fork needs the right to read its source, and pins no later stream', async (stage) => {
+scenario('a repeated PUT of a fork needs permission to read its source, and pins no later stream', async (stage) => {
   const node = await tenantNode(stage);
   await expect(201, node, 'PUT', 'ann/s', 'a', ann);
   await expect(201, node, 'PUT', 'bob/f', '', { ...reader, ...forkOf('ann/s') });
@@ -178,7 +178,7 @@ scenario('a repeated PUT of a fork needs the right to read its source, and pins 
   await expect(201, node, 'PUT', 'ann/s', 'third', ann);
 });
 
-scenario('the state of streams has a budget, of which one tenant cannot take the last', async (stage) => {
+scenario('one tenant cannot exhaust the budget for stream state', async (stage) => {
   const node = await tenantNode(stage, { grow: { state_budget: '256KiB' } });
   await expect(201, node, 'PUT', 'ann/s', 'a', ann);
   const made = await many(600, (n) => ask(node, 'PUT', `bob/${n}`, '', bob));
@@ -195,7 +195,7 @@ scenario('the state of streams has a budget, of which one tenant cannot take the
 });
 
 everywhere(
-  'with a log, idle streams make room for new ones, and come back from it',
+  'with a log, idle streams are evicted for new ones, and recovered later',
   async (_stage, [a, b]) => {
     for (let n = 0; n < 600; n += 1) {
       await until('there is room', async () => (await ask(a, 'PUT', `s${n}`, `${n}`)).status === 201);
@@ -210,7 +210,7 @@ everywhere(
 );
 
 scenario(
-  'appends that wait in line for a log that is away get their 503 together',
+  'appends that are queued for an unavailable log receive 503 together',
   async (stage) => {
     const { nodes, proxies } = await startCluster(stage, transports.redisBatches, {
       size: 1,
@@ -277,7 +277,7 @@ scenario('255 new patterns find their events, while others publish', async (stag
 });
 
 everywhere(
-  'among many patterns a batch goes in slices, whole and in order',
+  'with many patterns, a batch is published in slices, completely and in order',
   async (stage, [node]) => {
     const query = Array.from({ length: 254 }, (_, n) => `match=c*x${n}`).join('&');
     const stream = await stage.subscribe(node, `/subscribe?${query}&match=c*`);
@@ -294,7 +294,7 @@ everywhere(
 );
 
 scenario(
-  'batches that wait for their slices have a limit, also if their clients have gone',
+  'queued batches are limited, even after their clients have disconnected',
   async (stage) => {
     const node = await stage.node({ http: { threads: 1 } });
     stage.defer(() => node.kill());
@@ -321,7 +321,7 @@ scenario(
 );
 
 for (const path of ['/subscribe', '/.well-known/mercure']) {
-  scenario(`regular expressions that would take long to compile are refused: ${path}`, async (stage) => {
+  scenario(`regular expressions that would take long to compile are rejected: ${path}`, async (stage) => {
     const node = await tenantNode(stage, { protocol: ['mercure'] });
     const query = Array.from({ length: 20 }, (_, n) => `match_urlpattern=/(.{1,999})x${n}`).join('&');
     const answer = await call(node, 'GET', `${path}?${query}`);

@@ -17,7 +17,7 @@ const options = { seconds: 90 };
 const slow = 15000;
 
 scenario(
-  'the live view says who is there, where that is told',
+  'the live view lists the clients of a channel with presence',
   async (stage) => {
     const node = await stage.node({ ...on, presence: { channels: ['room/*'] } });
     await stage.subscribe(node, '/channel/room%2F1/client/ann');
@@ -36,7 +36,7 @@ scenario(
 );
 
 scenario(
-  'the live view tells when an event was published, also on a node that has copied it',
+  'the live view shows when an event was published, also on a node that has copied it',
   async (stage) => {
     const a = await stage.node({ ...on, http: { port: await freePort() } });
     const peers = [`127.0.0.1:${a.port}`];
@@ -69,7 +69,7 @@ scenario(
 );
 
 scenario(
-  'an event from the log of before the start has no time, and the next one has',
+  'an event that was stored before the node started has no time, but a new event does',
   async (stage) => {
     const path = mkdtempSync(join(tmpdir(), 'sse-e2e-'));
     stage.defer(() => rmSync(path, { recursive: true }));
@@ -92,7 +92,7 @@ scenario(
 );
 
 scenario(
-  'a name with a star is a pattern where it is typed, and a channel where it is chosen',
+  'a typed name with a star is a pattern, but a selected one is a channel',
   async (stage) => {
     const node = await stage.node(on);
     await publish(node, '/publish/news/*', { data: 'a channel of that name' });

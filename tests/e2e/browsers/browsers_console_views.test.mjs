@@ -108,14 +108,17 @@ function publishNumbers(node, length, channelOf) {
   return call(node, 'POST', '/publish', { body: lines.join('\n'), headers: ndjson });
 }
 
-inConsole('a run keeps its words apart from other JSON, and tells why it was lost', async (node, shown, stage) => {
-  new Put(stage, node, '/publish/news', ndjson).request.write('{"delta":"Hello"}\n{"usage":1}\n');
-  await shown.says('#run-text', /usage/);
-  await stop(node, 'news', 'lost&detail=overloaded');
-  await shown.says('#run', /^Hello\n\{"usage":1\}\nended: lost · overloaded$/);
-});
+inConsole(
+  'the view of a run separates its text from other JSON, and shows why it was lost',
+  async (node, shown, stage) => {
+    new Put(stage, node, '/publish/news', ndjson).request.write('{"delta":"Hello"}\n{"usage":1}\n');
+    await shown.says('#run-text', /usage/);
+    await stop(node, 'news', 'lost&detail=overloaded');
+    await shown.says('#run', /^Hello\n\{"usage":1\}\nended: lost · overloaded$/);
+  },
+);
 
-inConsole('a run grows at its end, so what is selected in it stays', async (node, shown, stage) => {
+inConsole('appending to a run preserves the text selection', async (node, shown, stage) => {
   const { request } = new Put(stage, node, '/publish/news', { 'content-type': 'text/plain' });
   request.write(`${'line\n'.repeat(250)}Hello`);
   await shown.says('#run-text', /Hello$/);
@@ -125,7 +128,7 @@ inConsole('a run grows at its end, so what is selected in it stays', async (node
   assert.equal(await shown.page.evaluate('String(getSelection())'), 'Hello');
 });
 
-inConsole('a run is said to grow only while it is followed', async (node, shown, stage) => {
+inConsole('a run is shown as growing only while it is followed', async (node, shown, stage) => {
   new Put(stage, node, '/publish/news', { 'content-type': 'text/plain' }).request.write('Hello');
   await shown.says('#run', /^Hellostreaming$/);
   await shown.press('#live-stop');
@@ -134,7 +137,7 @@ inConsole('a run is said to grow only while it is followed', async (node, shown,
   await shown.says('#run', /^Hellostreaming$/);
 });
 
-inConsole('the filter does not end the pause of a table', async (node, shown) => {
+inConsole('changing the filter does not unpause a table', async (node, shown) => {
   await publishNumbers(node, 2, (n) => `price/${n}`);
   await shown.follow('price/*');
   await shown.says('#live-count', /^2 of 2 values$/);
@@ -147,7 +150,7 @@ inConsole('the filter does not end the pause of a table', async (node, shown) =>
   await shown.says('#values pre', /^7$/);
 });
 
-inConsole('a table is sorted anew for a new channel, and not for a new value', async (node, shown) => {
+inConsole('a table is sorted again for a new channel, and not for a new value', async (node, shown) => {
   await publishNumbers(node, 300, (n) => `price/${n + 1}`);
   await shown.follow('price/*');
   await shown.says('#live-count', /^200 of 300 values$/);
@@ -166,7 +169,7 @@ inConsole('a table is sorted anew for a new channel, and not for a new value', a
   await shown.says('#values pre', /^8$/);
 });
 
-inConsole('a full list keeps the place of its reader, and counts what the filter shows', async (node, shown) => {
+inConsole('a full list keeps its scroll position, and counts what the filter shows', async (node, shown) => {
   const placeOf = (row) =>
     row.evaluate((li) => li.getBoundingClientRect().y - li.closest('#log').getBoundingClientRect().y);
   await publishNumbers(node, 200, () => 'news');
@@ -181,14 +184,14 @@ inConsole('a full list keeps the place of its reader, and counts what the filter
   await shown.says('#live-count', /^205 events, 1 matching the filter$/);
 });
 
-inConsole('a look-up without streams says what that may mean', async (node, shown) => {
+inConsole('a lookup that finds no streams lists the possible reasons', async (node, shown) => {
   await shown.put('#user', 'ann\n');
   await shown.says('#user-answer', /^0 streams/);
   assert.match(await shown.text('#user-hint:not([hidden])'), /no identity/);
   assert.equal(await shown.text('#user-next:not([hidden])'), '');
 });
 
-inConsole('Forget drops the tried token and its verdict, too', async (node, shown) => {
+inConsole('Forget also clears the tested token and its result', async (node, shown) => {
   await shown.put('#try-token', 'tried-token\n');
   await shown.says('#try-answer', /^Allowed/);
   await shown.page.click('#access summary');
@@ -208,7 +211,7 @@ inConsole('the live view says that onmessage misses named events', async (node, 
 });
 
 scenario(
-  'in a cluster, refusals are said to be of one node',
+  'in a cluster, the list of rejections says that it covers one node',
   async (stage) => {
     const [node] = await stage.pair({ console: { enabled: true } });
     const shown = await ConsolePage.open(stage, node);

@@ -38,7 +38,7 @@ const privately = (node, data) =>
 
 for (const name of ['chromium', 'firefox'].filter(usesBrowser)) {
   scenario(
-    `a page in ${name} reads private updates by its cookie, and Turbo changes the page`,
+    `a page in ${name} reads private updates with its cookie, and Turbo changes the page`,
     async (stage) => {
       let node;
       const source = () => `http://127.0.0.1:${node.port}${hub}?topic=private`;
@@ -64,7 +64,7 @@ for (const name of ['chromium', 'firefox'].filter(usesBrowser)) {
 }
 
 scenario(
-  'pages list who is in a room, whichever of three nodes a balancer asks',
+  'pages list who is in a room, whichever of three nodes the load balancer chooses',
   async (stage) => {
     const topics = ['room', `${hub}/subscriptions/exact/room/{id}`, `${hub}/subscriptions/exact/room`];
     const token = (payload) => signed({ mercure: { publish: [], subscribe: topics, payload } });

@@ -83,7 +83,7 @@ async function backend(stage, nodes) {
 
 for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
   scenario(
-    `${transport.name}: tabs change their channels at random while nodes are killed, and have the truth`,
+    `${transport.name}: tabs change their channels at random while nodes are killed, and stay correct`,
     async (stage) => {
       const cluster = await startCluster(stage, transport, { config: { ...cors, publish: { wait: 'peers' } } });
       const { nodes } = cluster;
@@ -165,7 +165,7 @@ for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
 
 for (const name of ['chromium', 'firefox', 'webkit'].filter(usesBrowser)) {
   scenario(
-    `${name}: the board shows its items, their comments and who is there`,
+    `${name}: the board shows its items, their comments and who is online`,
     async (stage) => {
       const node = await stage.node({ ...cors, presence: { channels: ['people'] } });
       const env = { NODE: `http://127.0.0.1:${node.port}`, PORT: '0' };

@@ -19,7 +19,7 @@ async function served(stage) {
 }
 
 scenario(
-  'pages show each other who is here, and where their mice are',
+  "pages show who is online, and each user's cursor",
   async (stage) => {
     const site = await served(stage);
     const cors = { enabled: true, origins: [site.slice(0, -1)] };

@@ -22,7 +22,7 @@ async function closed(tab, ends) {
   assert.deepEqual([seen.ends, seen.errors], [ends, []]);
 }
 
-test('tabs get all of a channel and its end, whenever they are opened, and share one stream', async (stage) => {
+test('tabs receive a whole run and its end, whenever they are opened, and share one stream', async (stage) => {
   const node = await stage.node(config);
   const site = (await Site.open(stage)).from(node.port);
   const tabs = [await site.tab(browsers.chromium), await site.tab(browsers.chromium)];
@@ -41,7 +41,7 @@ test('tabs get all of a channel and its end, whenever they are opened, and share
   }
 });
 
-test('a reloaded page reads from the beginning if it wants, and asks no more after a stop', async (stage) => {
+test('a reloaded page can read a run from its beginning, and stops reconnecting after a stop', async (stage) => {
   const node = await stage.node(config);
   const site = (await Site.open(stage, { options: '{ resume: false }' })).from(node.port);
   const writer = await Writer.begun(stage, node, 'news', lines);
@@ -61,7 +61,7 @@ test('a reloaded page reads from the beginning if it wants, and asks no more aft
   );
 });
 
-test('a subscription of two channels tells each end, and closes with the last', async (stage) => {
+test('a subscription of two channels reports each end, and closes with the last', async (stage) => {
   const node = await stage.node(config);
   const site = (await Site.open(stage, { channels: ['a', 'b'] })).from(node.port);
   const [a, b] = [await Writer.begun(stage, node, 'a', lines), await Writer.begun(stage, node, 'b', lines)];

@@ -21,7 +21,7 @@ for (const [name, library] of Object.entries(libraries)) {
     ['kill -9', 'kill'],
   ]) {
     scenario(
-      `${name} loses nothing by ${fault}, before its first event and after it`,
+      `${name} loses nothing after ${fault}, before its first event and after it`,
       async (stage) => {
         const [own, other] = await stage.pair(quick);
         const list = await List.open(stage, withDefaults(library), originOf(own));
@@ -63,7 +63,7 @@ scenario('htmx 4 reads a node at another origin', async (stage) => {
   await list.isComplete();
 });
 
-scenario('Datastar gets an event again whose first half was the last thing that it read', async (stage) => {
+scenario('Datastar receives an event again if the connection broke in the middle of it', async (stage) => {
   const node = await stage.node(quick);
   let broken = false;
   const network = createServer((browser) => {
@@ -87,7 +87,7 @@ scenario('Datastar gets an event again whose first half was the last thing that 
   await list.isComplete();
 });
 
-scenario('by HTTP/2, Datastar comes back after the end of its stream and after a refusal for now', async (stage) => {
+scenario('over HTTP/2, Datastar reconnects after its stream ends and after a temporary rejection', async (stage) => {
   const { node, metric } = await tlsNode(stage, { ...quick, limits: { clients_per_channel: 1 } });
   const { page } = await List.open(stage, libraries.Datastar, `https://127.0.0.1:${node.port}`);
   await page.evaluate(async () => void (await fetch('/channel/news', { method: 'DELETE' })));

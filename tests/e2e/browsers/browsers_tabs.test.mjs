@@ -13,7 +13,7 @@ tabsCases('chromium', browsers.chromium);
 
 if (usesBrowser('webkit')) {
   scenario(
-    'webkit: a tab has its stream, by a client id of its user',
+    "webkit: a tab opens its own stream with its user's client ID",
     async (stage) => {
       const node = await stage.node({ http: { cors: { enabled: true } } });
       const site = (await Site.open(stage, { options: "{ client: 'me', user: 'me' }" })).from(node.port);

@@ -34,7 +34,7 @@ function subscriber(stage, args, options) {
       .map((line) => JSON.parse(line).data);
 }
 
-scenario('help and version go by every usual name', async () => {
+scenario('help and version accept all common spellings', async () => {
   const help = await succeeds(['--help']);
   for (const args of [['-h'], ['help']]) assert.equal(await succeeds(args), help);
   assert.equal(await succeeds(['version']), await succeeds(['--version']));
@@ -48,7 +48,7 @@ scenario('help and version go by every usual name', async () => {
   await fails(['publish', 'news', 'x', '--http.port', '1'], /--http\.port .*-c FILE/);
 });
 
-scenario('check and start take their file as it comes', async (stage) => {
+scenario('check and start accept each way of passing the configuration file', async (stage) => {
   const port = await freePort();
   const node = stage.prepare({ http: { port } });
   for (const args of [
@@ -63,7 +63,7 @@ scenario('check and start take their file as it comes', async (stage) => {
   assert.equal((await started.exited).code, 0);
 });
 
-scenario("publish and subscribe go to this host's node, by file or variable", async (stage) => {
+scenario('publish and subscribe find the local node from a file or a variable', async (stage) => {
   const port = await freePort();
   const node = await stage.node({ http: { port } });
   const options = { env: { HTTP_PORT: String(port) } };
@@ -78,7 +78,7 @@ scenario("publish and subscribe go to this host's node, by file or variable", as
   await fails(['publish', 'a', 'x'], /http\.port: .*URL/, { env: { HTTP_PORT: '0' } });
 });
 
-scenario('subscribe reads by a pattern where it is told to, and says where a star is none', async (stage) => {
+scenario('subscribe uses a pattern with --match, and warns about a star without it', async (stage) => {
   const node = await stage.node({ http: { port: await freePort() } });
   const read = (...args) => {
     const client = new Program(['subscribe', ...args, '-c', node.file]);
@@ -97,7 +97,7 @@ scenario('subscribe reads by a pattern where it is told to, and says where a sta
   await fails(['subscribe', `http://127.0.0.1:${node.port}/subscribe/a`, '--match'], /--match: .*\?match=news\/\*/);
 });
 
-scenario("this host's node is reached by TLS too, whose certificate may be checked", async (stage) => {
+scenario('commands reach the local node over TLS, and can verify its certificate', async (stage) => {
   const authority = new Authority(stage);
   const { certificate, key } = authority.issue('DNS:node.example');
   const node = stage.prepare({ http: { port: await freePort() }, tls: { certificate: [certificate], key: [key] } });
@@ -121,7 +121,7 @@ scenario('options shows one section in each format', async () => {
   await fails(['options', 'htp'], /expected a section/);
 });
 
-scenario('a JSON Web Token of the command line opens a node with the same configuration', async (stage) => {
+scenario('a JWT from the command line is accepted by a node with the same configuration', async (stage) => {
   const secret = 'a secret of at least thirty-two bytes'.repeat(2);
   for (const jwt of [
     {},
@@ -144,7 +144,7 @@ scenario('a JSON Web Token of the command line opens a node with the same config
   await fails(['token', 'jwt', '--subscrib', 'news', '--jwt.secret', secret], /did you mean --subscribe\?/);
 });
 
-scenario('a token is signed by the secret for publishers or for subscribers, where there are two', async (stage) => {
+scenario('a token is signed with the publisher or subscriber secret if they differ', async (stage) => {
   const [publisher_secret, subscriber_secret] = ['p', 's'].map((letter) => letter.repeat(32));
   const node = await stage.node({ auth: ['jwt'], jwt: { publisher_secret, subscriber_secret } });
   const tokenFor = async (...rights) => bearer((await succeeds(['token', 'jwt', ...rights, '-c', node.file])).trim());
@@ -154,7 +154,7 @@ scenario('a token is signed by the secret for publishers or for subscribers, whe
   await fails(['token', 'jwt', '--publish', 'news', '--subscribe', 'news', '-c', node.file], /either --publish/);
 });
 
-scenario('a key of the command line ends after a duration', async () => {
+scenario('an API key from the command line expires after the given duration', async () => {
   const { row } = await newToken({ expires: '30d' });
   const days = (Date.parse(row.expires) - Date.now()) / 86400000;
   assert.ok(days > 29.9 && days <= 30, row.expires);
@@ -162,7 +162,7 @@ scenario('a key of the command line ends after a duration', async () => {
   await fails(['token', 'new', '--jwt.secret', 'x'], /unknown flag --jwt\.secret/);
 });
 
-scenario('mistakes lead to what was meant', async (stage) => {
+scenario('errors for mistyped arguments suggest a correction', async (stage) => {
   await fails(['check', '--port', '80'], /--port: unknown flag; did you mean --http\.port\?/);
   await fails(['check', '--http.cors', 'true'], /did you mean --http\.cors\.enabled\?/);
   await fails(['strat'], /did you mean sse-cluster start\?/);
@@ -171,7 +171,7 @@ scenario('mistakes lead to what was meant', async (stage) => {
   await fails(['check', file], /tls\.cert: unknown key; did you mean tls\.certificate\?/);
 });
 
-scenario('a configuration may hold comments, other spellings, and files that are beside it', async (stage) => {
+scenario('a configuration may contain comments, alternative spellings and relative paths', async (stage) => {
   const place = folder(stage);
   mkdirSync(join(place, 'keys'));
   writeFileSync(join(place, 'keys/cluster'), 'a secret');
@@ -193,7 +193,7 @@ scenario('a configuration may hold comments, other spellings, and files that are
   await fails(['check', file], /keys\/none cannot be read/);
 });
 
-scenario('variables with the name of the program win, and those that mean nothing are told', async (stage) => {
+scenario('prefixed variables take precedence, and unknown ones cause a warning', async (stage) => {
   const port = await freePort();
   const env = { SSE_CLUSTER_HTTP_PORT: String(port), HTTP_PORT: 'tcp://10.0.0.7:8081', SSE_CLUSTER_HTP_PORT: '1' };
   const node = stage.prepare({}, { env: { ...env, SSE_CLUSTER_PORT: 'tcp://10.0.0.7:8081' } });

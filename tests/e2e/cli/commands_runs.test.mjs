@@ -50,7 +50,7 @@ async function writeThrough(writer, read, misfortune) {
   return text;
 }
 
-scenario('each piece is read when it is written, and a late reader gets the same text', async (stage) => {
+scenario('each chunk is read when it is written, and a late reader gets the same text', async (stage) => {
   const node = await stage.node();
   const writer = await Writer.begun(stage, node, 'run');
   const read = reader(stage, node);
@@ -68,21 +68,24 @@ scenario('each piece is read when it is written, and a late reader gets the same
   assert.deepEqual([back.code, back.stdout], [0, '']);
 });
 
-scenario('lines and events, in several bodies and anew; without --stream nothing ends', async (stage) => {
-  const node = await stage.node();
-  const send = (input, ...flags) => new Writer(stage, [node, 'run'], flags).finish(input);
-  const read = async (...flags) => (await run(['subscribe', at(node, '/subscribe/run'), ...flags])).stdout;
-  for (const input of ['a\n', 'b\n'])
-    assert.equal((await run(['publish', at(node, '/publish/plain'), '-'], { input })).code, 0);
-  assert.equal(await new Writer(stage, [node, 'plain']).finish('refused'), 1);
-  assert.equal(await send('old'), 0);
-  assert.equal(await send('1\n2\n', '--new', '--format', 'lines', '--no-end', '--ttl', '1m'), 0);
-  assert.equal(await send('data: 3\n\nevent: tick\ndata: 4\n\n', '--format', 'events'), 0);
-  assert.equal(await read('--format', 'lines'), '1\n2\n3\n');
-  assert.match(await read('--json'), /"event":"tick","data":"4"\}\n.*"data":"\[DONE\]","ended":"done"\}\n$/);
-});
+scenario(
+  'publish streams lines and events, continues or replaces a run, and ends none without --stream',
+  async (stage) => {
+    const node = await stage.node();
+    const send = (input, ...flags) => new Writer(stage, [node, 'run'], flags).finish(input);
+    const read = async (...flags) => (await run(['subscribe', at(node, '/subscribe/run'), ...flags])).stdout;
+    for (const input of ['a\n', 'b\n'])
+      assert.equal((await run(['publish', at(node, '/publish/plain'), '-'], { input })).code, 0);
+    assert.equal(await new Writer(stage, [node, 'plain']).finish('refused'), 1);
+    assert.equal(await send('old'), 0);
+    assert.equal(await send('1\n2\n', '--new', '--format', 'lines', '--no-end', '--ttl', '1m'), 0);
+    assert.equal(await send('data: 3\n\nevent: tick\ndata: 4\n\n', '--format', 'events'), 0);
+    assert.equal(await read('--format', 'lines'), '1\n2\n3\n');
+    assert.match(await read('--json'), /"event":"tick","data":"4"\}\n.*"data":"\[DONE\]","ended":"done"\}\n$/);
+  },
+);
 
-scenario('another run with the same key and input goes on where a killed one was', async (stage) => {
+scenario('a killed upload resumes when it is repeated with the same key and input', async (stage) => {
   const node = await stage.node();
   const flags = ['--idempotency-key', 'k', '--new'];
   const first = await Writer.begun(stage, node, 'run', flags);
@@ -95,7 +98,7 @@ scenario('another run with the same key and input goes on where a killed one was
   await bothEnd(second, read, 'one two');
 });
 
-scenario('nothing is missing or twice after kill -9 of the only node, with disk', async (stage) => {
+scenario('nothing is lost or duplicated after kill -9 of the only node, with disk', async (stage) => {
   const node = await diskNode(stage, quick);
   const writer = await Writer.begun(stage, node, 'run');
   const read = reader(stage, node);
@@ -163,7 +166,7 @@ const endings = {
   SIGKILL: [(writer) => writer.signal('SIGKILL'), { code: null, signal: 'SIGKILL' }, 'lost'],
 };
 for (const [what, [act, status, reason]] of Object.entries(endings)) {
-  scenario(`${what} ends a silent writer, and its reader is told: ${reason}`, async (stage) => {
+  scenario(`${what} ends a silent writer, and its reader receives the reason ${reason}`, async (stage) => {
     const node = await stage.node();
     const writer = await Writer.begun(stage, node, 'run', ['--writer-timeout', '1s']);
     const read = reader(stage, node);
@@ -185,7 +188,7 @@ scenario('the writer gives up on a node that does not come back', async (stage) 
   assert.match(writer.stderr, /Connection refused; gave up after \d s\n$/);
 });
 
-scenario('a stream goes by TLS with a token, and is not tried again where either is refused', async (stage) => {
+scenario('an upload works with TLS and a token, and is not retried if either is rejected', async (stage) => {
   const authority = new Authority(stage);
   const { certificate, key } = authority.issue('DNS:localhost');
   const made = await newToken({ publish: '*', subscribe: '*' });

@@ -24,7 +24,7 @@ async function checked(content) {
 }
 
 for (const [way, save] of Object.entries(ways)) {
-  test(`each ready-made configuration is the same ${way}`, async () => {
+  test(`each sample configuration is the same ${way}`, async () => {
     const files = readdirSync(samples).filter((name) => name.endsWith('.json'));
     assert.ok(files.length > 5);
     for (const name of files) {
@@ -34,7 +34,7 @@ for (const [way, save] of Object.entries(ways)) {
   });
 }
 
-test('a file in an old code page is refused with what to do', async () => {
+test('a file in a legacy encoding is rejected with a remedy', async () => {
   const { code, output } = await checked(Buffer.from('{"node": {"name": "M\xfcller"}}', 'latin1'));
   assert.equal(code, 78);
   assert.match(output, /save the file as UTF-8/);

@@ -14,7 +14,7 @@ async function allowedOrigin({ url }) {
   return reply.headers.get('access-control-allow-origin');
 }
 
-scenario('the lines that dev prints work as they stand', async (stage) => {
+scenario('the commands that dev prints work unchanged', async (stage) => {
   const { program } = await startDev(stage, ['dev']);
   const [subscribe, publish, page] = program.stdout.match(/(?<=^ {2}).+/gm);
   const reader = new Program(['-c', `exec ${subscribe}`], { program: 'sh' });
@@ -33,7 +33,7 @@ scenario('dev mentions the Authorization header only if its commands need creden
   assert.doesNotMatch((await startDev(stage, ['dev'])).program.stdout, /Authorization/);
 });
 
-scenario('it has one port, on loopback, that every page may read; also after a reload', async (stage) => {
+scenario('dev opens one loopback port that any origin may read, also after a reload', async (stage) => {
   const node = await startDev(stage, ['dev']);
   const { stdout } = await run(['-Hlntup'], { program: 'ss' });
   const own = stdout.split('\n').filter((line) => line.includes(`pid=${node.program.child.pid},`));
@@ -44,7 +44,7 @@ scenario('it has one port, on loopback, that every page may read; also after a r
   assert.equal(await allowedOrigin(node), '*');
 });
 
-scenario('variables and a file win over its defaults', async (stage) => {
+scenario('variables and a file override the defaults of dev', async (stage) => {
   const file = join(folder(stage), 'node.json');
   writeFileSync(file, '{"console": {"enabled": false}}');
   const env = { HTTP_ADDRESS: '127.0.0.2', HTTP_PORT: await freePort(), HTTP_CORS_ENABLED: 'false' };
@@ -55,12 +55,12 @@ scenario('variables and a file win over its defaults', async (stage) => {
   assert.doesNotMatch(node.program.stdout, /console/);
 });
 
-scenario('with a port for admins, it names the console there', async (stage) => {
+scenario("with an admin port, dev prints the console's URL on that port", async (stage) => {
   const { program } = await startDev(stage, ['dev', `--admin.port=${await freePort()}`]);
   assert.equal((await fetch(program.stdout.match(/\S+console/)[0])).status, 200);
 });
 
-scenario('on a port that is taken it prints nothing to try', async (stage) => {
+scenario('dev prints no example commands if its port is in use', async (stage) => {
   const { port } = await stage.node();
   const { code, stdout, stderr } = await run(['dev'], { env: { HTTP_PORT: port } });
   assert.deepEqual([code, stdout], [1, '']);
@@ -78,7 +78,7 @@ scenario('a node outlives its parent, unless it has node.stop_with_parent', asyn
   await tied.logged(/parent-ended[^]*stopped: stopped/);
 });
 
-scenario('a signal that the parent forwards is no second one, but a later one is', async (stage) => {
+scenario('a signal that the parent forwards does not count as a second signal, but a later one does', async (stage) => {
   const prefix = ['sh', '-c', `"$@" & trap 'kill $!' INT; while kill -0 $!; do wait; done`, 'sh'];
   const node = await startDev(stage, ['dev', '--drain.delay', '5m'], { prefix });
   node.signalGroup('SIGINT');

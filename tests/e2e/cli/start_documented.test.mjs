@@ -11,7 +11,7 @@ import { until } from '../../harness/wait.mjs';
 const page = readFileSync(join(root, 'docs/start.md'), 'utf8');
 
 scenario(
-  'what is published at one of three nodes is read at another, as docs/start.md types it',
+  'the commands of docs/start.md deliver an event across a three-node cluster',
   async (stage) => {
     let text = page.slice(page.indexOf('## 3. Three nodes'));
     for (const port of ['8080', '8081', '8082']) text = text.replaceAll(port, await freePort());

@@ -40,7 +40,7 @@ for (const [how, part] of [
   ['is closed', (way) => way.cut()],
   ['carries nothing', (way) => way.hold()],
 ]) {
-  scenario(`events come through a third node while the link to theirs ${how}`, async (stage) => {
+  scenario(`events arrive via a third node while the direct link ${how}`, async (stage) => {
     const { nodes, way } = await cluster(stage, 3);
     const reader = await stage.subscribe(nodes[2], '/subscribe/c');
     part(way);
@@ -56,7 +56,7 @@ for (const [how, part] of [
     assert.deepEqual(shown(reader), upTo(6).map(String));
   });
 
-  scenario(`after a crash only what is lacking is copied, if the link ${how}`, async (stage) => {
+  scenario(`after a crash only the missing events are copied, if the link ${how}`, async (stage) => {
     const { nodes, way } = await cluster(stage, 3);
     const [a, b, c] = nodes;
     await publishAll(b, '/publish/other', upTo(100));
@@ -106,7 +106,7 @@ scenario(
   { seconds: 70 },
 );
 
-scenario("a restarted node tells a client with a publisher's id what was lost after that event", async (stage) => {
+scenario('a restarted node reports later losses to a client that resumes from a custom ID', async (stage) => {
   const { nodes } = await cluster(stage, 2, short);
   const [a, b] = nodes;
   await b.stop();
@@ -122,7 +122,7 @@ scenario("a restarted node tells a client with a publisher's id what was lost af
   assert.deepEqual(shown(reader), ['gap after', '16', '17', '18', '19', '20']);
 });
 
-scenario('history that comes late is shown to no live stream, and is a gap for one that had an id', async (stage) => {
+scenario('late history is hidden from live streams, and causes a gap for resumed ones', async (stage) => {
   const ports = [await freePort(), await freePort()];
   const a = await stage.node({ node: { name: 'a' }, http: { port: ports[0] }, hosts: hosts(ports[1]) });
   await publishAll(a, '/publish/c', ['old 1', 'old 2']);
@@ -149,7 +149,7 @@ for (const [who, versions] of [
   ['a fresh released node copies from one of today', (release) => [undefined, release.options]],
 ]) {
   released(
-    `${who}, and tells a gap only where events are lost`,
+    `${who}, and sends a gap only where events are lost`,
     async (stage, release) => {
       const { nodes } = await cluster(stage, 2, short, versions(release));
       const [a, b] = nodes;
@@ -183,7 +183,7 @@ for (const [who, versions] of [
   ['to a released node', (release) => [undefined, undefined, release.options]],
 ]) {
   released(
-    `what one peer alone has of a crashed node comes ${who}`,
+    `a crashed node's events that only one peer has are forwarded ${who}`,
     async (stage, release) => {
       const { nodes, way } = await cluster(stage, 3, {}, versions(release));
       const [a, b, c] = nodes;

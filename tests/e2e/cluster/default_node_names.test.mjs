@@ -29,7 +29,7 @@ function differ(names, ports) {
   assert.notEqual(names[0], names[1]);
 }
 
-scenario('two nodes of one host without names form a cluster by a list of hosts', async (stage) => {
+scenario('two unnamed nodes on one host form a cluster with a static list', async (stage) => {
   const ports = [await freePort(), await freePort()];
   const peers = ports.map((port) => `127.0.0.1:${port}`);
   const nodes = ports.map((port) => stage.prepare({ node: unnamed, http: { port }, hosts: { peers } }));
@@ -37,7 +37,7 @@ scenario('two nodes of one host without names form a cluster by a list of hosts'
 });
 
 scenario(
-  'two nodes of one host without names form a cluster by gossip',
+  'two unnamed nodes on one host form a cluster with gossip',
   async (stage) => {
     const [port, ...ports] = [await freePort(), await freePort(), await freePort(), await freePort()];
     const common = { node: unnamed, discovery: ['gossip'] };
@@ -54,7 +54,7 @@ scenario(
   { seconds: 90 },
 );
 
-scenario('a name that is given stays, whoever has it', async (stage) => {
+scenario('a configured name is kept even if another node has it', async (stage) => {
   const nodes = [await stage.node({ node: { name: 'same' } }), await stage.node({ node: { name: 'same' } })];
   for (const node of nodes) assert.equal((await node.status()).node.name, 'same');
 });

@@ -3,7 +3,7 @@ import { cut, freeze, kill, lose, node, otherNodes } from '../../harness/faults.
 import { scenes } from '../../harness/lab.mjs';
 
 scenes({
-  'nodes are killed, stand still and are cut off': {
+  'nodes are killed, paused and partitioned': {
     engine: 'relay',
     faults: [kill(node(0), 500), freeze(node(1), 2000), cut(node(2), 2000), lose(node(0), 2000, otherNodes)],
   },

@@ -6,7 +6,7 @@ import { publishAt } from '../../harness/mixed.mjs';
 import { makeHosts, missing, nodeOn } from '../../harness/net.mjs';
 import { GoNode } from '../../harness/original_go.mjs';
 import { foundByGossip, linked, scenario } from '../../harness/stage.mjs';
-import { warns } from '../../harness/told.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const options = { seconds: 120, skip: missing() };
@@ -71,7 +71,7 @@ scenario(
 );
 
 scenario(
-  'gossip without a key is open where it listens, whatever address it tells',
+  'gossip without a key warns based on its listening address, not its advertised one',
   async (stage) => {
     const [host] = makeHosts(stage, 1);
     makePublic([host]);
@@ -89,7 +89,7 @@ scenario(
 );
 
 scenario(
-  'a node whose address changes is read again, and no event is lost',
+  'a node whose address changes is linked again, and no event is lost',
   async (stage) => {
     const hosts = makeHosts(stage, 3);
     const nodes = hosts.map((host, i) => nodeAt(stage, host, i === 0 ? [] : [hosts[0].address]));
@@ -137,7 +137,7 @@ scenario(
 );
 
 scenario(
-  'if a node tells an address that leads nowhere, both sides say so and name the option',
+  'if a node advertises an unreachable address, both sides warn and name the option',
   async (stage) => {
     const hosts = makeHosts(stage, 2);
     const right = await nodeAt(stage, hosts[0], []).start();
@@ -161,7 +161,7 @@ scenario(
 );
 
 scenario(
-  'an original node takes the new address of one of ours, and sends its events there',
+  "an original node learns a peer's new address, and sends its events there",
   async (stage) => {
     const hosts = makeHosts(stage, 2);
     const node = await nodeAt(stage, hosts[0], []).start();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { freePort } from '../../harness/node.mjs';
 import { foundByGossip, linked, scenario } from '../../harness/stage.mjs';
-import { warns } from '../../harness/told.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { until } from '../../harness/wait.mjs';
 
 /** Three nodes that name each other. */
@@ -18,7 +18,7 @@ async function three(stage) {
 }
 
 scenario(
-  'a node that was killed is warned of until it is back',
+  'a killed node causes a warning until it returns',
   async (stage) => {
     const nodes = await three(stage);
     const others = nodes.slice(0, 2);

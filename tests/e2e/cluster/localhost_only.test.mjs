@@ -17,7 +17,7 @@ const answers = (address, port) =>
     socket.on('error', () => resolve(false));
   });
 
-scenario('gossip of a node at a loopback address listens there alone, unless it is told another', async (stage) => {
+scenario('gossip follows a loopback HTTP address unless it has its own address', async (stage) => {
   const port = await freePort();
   const node = await stage.node({ discovery: ['gossip'], gossip: { port } });
   await node.logged(new RegExp(`gossip-started.*127\\.0\\.0\\.1:${port}`));
@@ -30,7 +30,7 @@ scenario('gossip of a node at a loopback address listens there alone, unless it 
 });
 
 scenario(
-  'the sample files of three nodes on one host make a cluster',
+  'the sample files of three nodes on one host form a cluster',
   async (stage) => {
     const files = ['a', 'b', 'c'].map((name) => JSON.parse(readFileSync(join(root, `config/local-${name}.json`))));
     const ports = new Map();
@@ -57,7 +57,7 @@ scenario(
 );
 
 for (const transport of ['nats', 'redis']) {
-  scenario(`scripts/engine runs ${transport} for the node of its sample file, on this host alone`, async (stage) => {
+  scenario(`scripts/engine runs ${transport} for the node of its sample file, on loopback only`, async (stage) => {
     const folder = mkdtempSync(join(tmpdir(), 'sse-engine-'));
     stage.defer(() => rmSync(folder, { recursive: true }));
     const port = await freePort();

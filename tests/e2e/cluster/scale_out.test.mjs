@@ -40,7 +40,7 @@ for (const [how, order, options] of [
   ['the one that has them from there first', [1, 0], {}],
   ['one that joined by another first', [1, 0], { secondJoins: true }],
 ]) {
-  scenario(`a quiet node gets what new ones have published, and meets ${how}`, async (stage) => {
+  scenario(`a quiet node receives the events of new nodes, and meets ${how}`, async (stage) => {
     const { first, joined, reader, meet } = await grown(stage, options);
     await publishAll(joined[0], '/publish/c', numbers);
     for (const i of order) {
@@ -60,7 +60,7 @@ for (const [how, order, options] of [
   });
 }
 
-scenario('a position of the quiet node is known to those who joined it, once that has gone', async (stage) => {
+scenario('a client of a quiet node can resume on the nodes that joined it after it has stopped', async (stage) => {
   const { first, joined, reader, meet } = await grown(stage, {});
   meet(0);
   meet(1);

@@ -17,7 +17,7 @@ released('an event published on either version reaches every subscriber once', a
   await everyDirection(all, await readersOn(stage, all));
 });
 
-released('names, targets, broadcasts and what closes streams cross versions', async (stage, release) => {
+released('event names, direct messages, broadcasts and disconnects work across versions', async (stage, release) => {
   for (const [from, to] of bothWays(await stage.pair({}, release.options))) {
     const me = await stage.subscribe(to, '/channel/c/client/me');
     const other = await stage.subscribe(to, '/subscribe/c');

@@ -42,16 +42,16 @@ const serverSdks = {
 
 /** Scenarios of clients/test that together use every request of the SDKs. They must need no newer client feature. */
 const titles = [
-  'a token has its rights and no others',
-  'a publish whose answer is lost counts once',
-  'a batch beyond limits.body arrives in order, but for its wrong line',
+  'a token has only its own permissions',
+  'a publish whose response is lost is delivered once',
+  'a batch beyond limits.body arrives in order, except for its invalid line',
   'a run goes on when its node is killed',
   'a stop that comes first stops the run of its name, and a new run stops the one before',
-  'a source that fails ends its run as lost at once, behind its pieces',
+  'a source that fails ends its run as lost at once, after its chunks',
   'objects become events',
   'a reader ends with its run, and text stays text',
-  'a pattern that gets less from earliest than is kept has one gap, also over a break',
-  'values gives what was published and not removed',
+  'a pattern that cannot replay all retained events has one gap, also after a reconnect',
+  'values returns what was published and not removed',
 ];
 
 describe('server SDKs', { concurrency: 3 }, () => {

@@ -16,7 +16,7 @@ import { have, latest } from '../../harness/values.mjs';
 
 for (const [engine, settingsOf] of Object.entries(engines))
   withStoredData(
-    `today's node goes on with what ${engine} has stored`,
+    `today's node continues with what ${engine} has stored`,
     async (stage, release) => {
       const data = release.stored();
       const stored = JSON.parse(readFileSync(join(data, `${engine}.json`)));
@@ -67,7 +67,7 @@ for (const engine of Object.keys(engines)) {
   const options = { only, skip: engine === 'nats' && missing };
 
   withStoredData(
-    `today's node goes on with the Durable Streams that ${engine} has stored`,
+    `today's node continues with the Durable Streams that ${engine} has stored`,
     async (stage, release) => {
       const data = release.stored();
       const stored = JSON.parse(readFileSync(join(data, `${engine}-durable.json`)));

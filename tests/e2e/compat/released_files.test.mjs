@@ -57,7 +57,7 @@ async function serves(stage, release, file, dns) {
 }
 
 released(
-  'the released sample files serve both versions',
+  'the released sample files work with both versions',
   async (stage, release) => {
     const samples = release.sources('config');
     if (existsSync(join(samples, 'README.md'))) follow(readFileSync(join(samples, 'README.md'), 'utf8'), samples);
@@ -70,6 +70,6 @@ released(
   { skip: missing || noNats, seconds: 60 },
 );
 
-released('a file that sets many options serves both versions', (stage, release) =>
+released('a file that sets many options works with both versions', (stage, release) =>
   serves(stage, release, join(root, 'tests/harness/many_options.json')),
 );

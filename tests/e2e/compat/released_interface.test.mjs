@@ -59,7 +59,7 @@ const correctedDefaults = [
   'redis.batch: default was false, is undefined',
 ];
 
-released('every option has its names, type and default, and takes the values it took', async (_, release) => {
+released('every option keeps its names, type, default and accepted values', async (_, release) => {
   const [old, today] = (await printed(release, 'options', '--format', 'json')).map(JSON.parse);
   const differences = old.flatMap(({ key, env, aliases, reload }) => {
     const row = today.find((one) => one.key === key);
@@ -134,7 +134,7 @@ async function answered(node, [method, path, body, headers]) {
   return { status: answer.status, type, paths: /json$/.test(type) ? pathsOf(answer.json()) : [] };
 }
 
-released('every route answers as it did, with all that it told', async (stage, release) => {
+released('every route keeps its responses and all of their fields', async (stage, release) => {
   const [today, old] = await stage.pair({ console: { enabled: true } }, release.options);
   const differences = [];
   for (const request of requests) {

@@ -33,10 +33,10 @@ function found(seen, { by = publisher(), begins, ...more } = {}) {
 
 const cases = {
   'everything, once and in order': [events(...all), []],
-  'a loss that nobody tells': [events(1, 2, 3, 6, 7, 8, 9), ['lost']],
+  'an unreported loss': [events(1, 2, 3, 6, 7, 8, 9), ['lost']],
   'the newest events are missing': [events(1, 2, 3), ['lost']],
   'a loss with its gap': [[...events(1, 2, 3), gap(5500), ...events(6, 7, 8, 9)], ['lostWithGap']],
-  'a gap behind the event after the loss': [
+  'a gap that follows the first event after the loss': [
     [...events(1, 2, 3, 6), gap(6500), ...events(7, 8, 9)],
     ['lateGap', 'needlessGap'],
   ],
@@ -45,7 +45,7 @@ const cases = {
     ['lost', 'needlessGap'],
   ],
   'a gap without a loss': [[...events(1, 2, 3), gap(3500), ...events(4, 5, 6, 7, 8, 9)], ['needlessGap']],
-  'one of two losses is told': [
+  'one of two losses is reported': [
     [...events(1, 2), gap(4500), ...events(4, 5, 7, 8, 9)],
     ['lostWithGap', 'lost'],
   ],
@@ -60,24 +60,24 @@ const cases = {
     [...events(1, 2), gap(4500, 'unknown-position'), ...events(1, 2, 4, 5, 6, 7, 8, 9)],
     ['lostWithGap'],
   ],
-  'everything again without a word': [[...events(1, 2, 3), opened(3500), ...events(...all)], ['duplicate']],
+  'a full replay without a gap': [[...events(1, 2, 3), opened(3500), ...events(...all)], ['duplicate']],
   'an id that another event had': [[...events(1, 2, 3, 4, 5, 6, 7, 8), event(9, { id: `8-${tag}` })], ['reusedId']],
 };
 
 for (const [what, [seen, expected]] of Object.entries(cases))
   test(`${what}: ${expected.join(', ') || 'nothing is wrong'}`, () => assert.deepEqual(found(seen), expected));
 
-test('an id that a publisher was told, and a subscriber got for another event', () => {
+test('an acknowledged ID that is delivered with another event is reported', () => {
   assert.deepEqual(found(events(...all), { by: publisher({ ids: { 4: `3-${tag}` } }) }), ['reusedId']);
 });
 
-test('an event that was refused is not owed, and may be the reason of a gap', () => {
+test('a rejected event need not arrive, and may explain a gap', () => {
   const by = publisher({ refused: [4] });
   assert.deepEqual(found(events(1, 2, 3, 5, 6, 7, 8, 9), { by }), []);
   assert.deepEqual(found([...events(1, 2, 3), gap(4500), ...events(5, 6, 7, 8, 9)], { by }), []);
 });
 
-test('who begins at the oldest event is not owed what was dropped before it', () => {
+test('a subscriber that starts at the oldest event need not receive evicted ones', () => {
   assert.deepEqual(found(events(5, 6, 7, 8, 9), { begins: 'earliest' }), []);
   assert.deepEqual(found(events(5, 6, 8, 9), { begins: 'earliest' }), ['lost']);
   // The log was lost, and event 7 with it.
@@ -85,7 +85,7 @@ test('who begins at the oldest event is not owed what was dropped before it', ()
   assert.deepEqual(found(anew, { begins: 'earliest' }), []);
 });
 
-test('without one log a change of the node may repeat events, but no stream does', () => {
+test('without a shared log, duplicates are allowed after a node change but not within a stream', () => {
   const moved = [...events(1, 2, 3, 4), opened(4500, 'b'), ...events(3, 4, 5, 6, 7, 8, 9)];
   assert.deepEqual(found(moved, { oneLog: false }), []);
   assert.deepEqual(found(moved), ['duplicate']);
@@ -100,13 +100,13 @@ test('one log has one order for the events of all publishers', () => {
   assert.deepEqual(of(false), []);
 });
 
-test('a gap is excused where it is known to be right', () => {
+test('an expected gap is excused', () => {
   const seen = [...events(1, 2, 3), gap(3500), ...events(4, 5, 6, 7, 8, 9)];
   const excused = ({ gap: { reason } }, node) => reason === 'history' && node === 'a';
   assert.deepEqual(found(seen, { excused }), []);
 });
 
-test('answers and events that take too long', () => {
+test('slow responses and late events are reported', () => {
   const by = publisher({
     answers: [
       { ms: 900, status: 200 },

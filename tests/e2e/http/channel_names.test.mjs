@@ -16,7 +16,7 @@ scenario('slashes of a name may be escaped or not', async (stage) => {
   for (const path of ['a//b', 'a/', '/a', 'a/../b']) assertProblem(await post(node, `/publish/${path}`), 404);
 });
 
-scenario('behind /channel/ a name is one segment', async (stage) => {
+scenario('after /channel/ a name is one segment', async (stage) => {
   const node = await stage.node();
   const client = await stage.subscribe(node, '/channel/orders/client/42');
   assert.equal((await post(node, '/channel/orders/client/42')).status, 200);
@@ -38,7 +38,7 @@ const hub = (stage, node, more = '') =>
   );
 
 scenario(
-  'behind an nginx that decodes paths, names are what pages meant, or the line is told that helps',
+  'behind an nginx that decodes paths, names stay intact or the error names the setting to change',
   async (stage) => {
     const node = await stage.node();
     const [orders, site] = ['orders/42', 'https://x'].map(encodeURIComponent);

@@ -25,7 +25,7 @@ async function visitor(stage) {
 }
 
 scenario(
-  'a page sends headers of its own, and reads why it was refused and for how long',
+  "a page can send custom headers, and read a rejection's reason and Retry-After",
   async (stage) => {
     const { origin, page, go } = await visitor(stage);
     const cors = { enabled: true, origins: [origin] };
@@ -56,7 +56,7 @@ scenario(
 );
 
 scenario(
-  'a page that cannot load /events.js is told of, with its origin',
+  'a page that cannot load /events.js is reported with its origin',
   async (stage) => {
     const { origin, page, go } = await visitor(stage);
     const named = origin.replace('127.0.0.1', 'localhost');
@@ -103,7 +103,7 @@ const toFriend = {
 };
 const toAll = { 'access-control-allow-origin': '*', ...exposed };
 
-scenario('a page can read what is refused before it is handled', async (stage) => {
+scenario('a page can read errors that occur before routing', async (stage) => {
   const listed = await stage.node({ http: { cors: { enabled: true, origins: [friend] } }, limits: small });
   const every = await stage.node({ http: { cors: { enabled: true } }, limits: small, node: { name: 'every' } });
   const off = await stage.node({ limits: small, node: { name: 'off' } });
@@ -126,7 +126,7 @@ scenario('a page can read what is refused before it is handled', async (stage) =
   await Promise.all(cases.flatMap((one) => refused(one[1]).map((each) => ask(one, each))));
 });
 
-scenario('over HTTP/2 as well', async (stage) => {
+scenario('errors that occur before routing have CORS headers over HTTP/2 too', async (stage) => {
   const node = await stage.node({ http: { cors: { enabled: true, origins: [friend] } }, limits: small });
   const session = await connect(stage, node);
   const post = (headers, body) => request(session, 'POST', '/publish/c', { headers: { ...text, ...headers }, body });
@@ -143,7 +143,7 @@ scenario('over HTTP/2 as well', async (stage) => {
   }
 });
 
-scenario('where everybody may read, an answer to nobody is one that a cache may give to a page', async (stage) => {
+scenario('if all origins are allowed, a request without Origin receives the same CORS headers', async (stage) => {
   const node = await stage.node({ http: { cors: { enabled: true } } });
   for (const headers of [{}, { origin: friend }]) {
     for (const path of ['/livez', '/nowhere', '/metrics']) {

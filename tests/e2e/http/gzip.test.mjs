@@ -65,27 +65,30 @@ const wrongFiles = [
 
 describe('gzip', { concurrency: 4 }, () => {
   for (const [form, stream] of Object.entries(forms)) {
-    scenario(`${form}, each event comes at once by each version of HTTP, and a drain ends in order`, async (stage) => {
-      const config = gzipConfig(stage, stream);
-      const [node, secure] = await Promise.all([stage.node(config), tlsNode(stage, config)]);
-      secure.node.tls = { rejectUnauthorized: false };
-      const [plain, tls] = [`http://127.0.0.1:${node.port}`, `https://127.0.0.1:${secure.node.port}`];
-      const readers = [
-        ...['--http1.0', '--http1.1', '--http2-prior-knowledge', '--compressed'].map((flag) => [plain, flag]),
-        ...['--http1.1', '--http2'].map((flag) => [tls, flag]),
-      ].map(([at, flag]) => curl(stage, `${at}/subscribe/c`, flag));
-      const allHave = (part) => until(part.slice(0, 80), () => readers.every((each) => each.text.includes(part)));
-      await allHave('retry: ');
-      const large = Array.from({ length: 1000 }, (_, n) => order(n)); // more than a stored block holds
-      for (const data of [order(1), order(2), large, order(3)]) {
-        for (const each of [node, secure.node]) await publish(each, '/publish/c', { data });
-        await allHave(`\ndata: ${JSON.stringify(data)}\n\n`);
-      }
-      const stored = stream.compression_readers ? 4 : 0;
-      assert.deepEqual(await packed(node), { stored, compressed: 4 - stored });
-      await Promise.all([node.stop(), secure.node.stop()]);
-      await until('all end with the right checksum', () => readers.every((each) => each.whole()));
-    });
+    scenario(
+      `${form}, events arrive at once over each HTTP version, and a drain ends the stream cleanly`,
+      async (stage) => {
+        const config = gzipConfig(stage, stream);
+        const [node, secure] = await Promise.all([stage.node(config), tlsNode(stage, config)]);
+        secure.node.tls = { rejectUnauthorized: false };
+        const [plain, tls] = [`http://127.0.0.1:${node.port}`, `https://127.0.0.1:${secure.node.port}`];
+        const readers = [
+          ...['--http1.0', '--http1.1', '--http2-prior-knowledge', '--compressed'].map((flag) => [plain, flag]),
+          ...['--http1.1', '--http2'].map((flag) => [tls, flag]),
+        ].map(([at, flag]) => curl(stage, `${at}/subscribe/c`, flag));
+        const allHave = (part) => until(part.slice(0, 80), () => readers.every((each) => each.text.includes(part)));
+        await allHave('retry: ');
+        const large = Array.from({ length: 1000 }, (_, n) => order(n)); // more than a stored block holds
+        for (const data of [order(1), order(2), large, order(3)]) {
+          for (const each of [node, secure.node]) await publish(each, '/publish/c', { data });
+          await allHave(`\ndata: ${JSON.stringify(data)}\n\n`);
+        }
+        const stored = stream.compression_readers ? 4 : 0;
+        assert.deepEqual(await packed(node), { stored, compressed: 4 - stored });
+        await Promise.all([node.stop(), secure.node.stop()]);
+        await until('all end with the right checksum', () => readers.every((each) => each.whole()));
+      },
+    );
   }
 
   scenario('only streams of clients that accept gzip are compressed', async (stage) => {
@@ -137,7 +140,7 @@ describe('gzip', { concurrency: 4 }, () => {
     for (const reader of [several, pattern]) await endsInOrder(reader);
   });
 
-  scenario('a stream is told that its token expires, and ends with it', async (stage) => {
+  scenario('a stream receives token-expiring, and ends when its token expires', async (stage) => {
     const secret = 'a secret of at least thirty-two bytes';
     const node = await stage.node(gzipConfig(stage, {}, { auth: ['jwt'], jwt: { secret, leeway: '0s' } }));
     const signer = await Signer.make('HS256', undefined, { secret });
@@ -159,7 +162,7 @@ describe('gzip', { concurrency: 4 }, () => {
     assert.deepEqual(late.datas, live.datas);
   });
 
-  scenario('a hub of Mercure compresses, too', async (stage) => {
+  scenario('Mercure streams are compressed too', async (stage) => {
     const node = await stage.node(gzipConfig(stage, {}, hubConfig()));
     const reader = await listen(stage, node, ['t'], { headers: gzip });
     for (const n of [1, 2]) {
@@ -194,7 +197,7 @@ describe('gzip', { concurrency: 4 }, () => {
     await endsInOrder(reader);
   });
 
-  scenario('a wrong dictionary is refused by check, start and reload', async (stage) => {
+  scenario('an invalid dictionary is rejected by check, start and reload', async (stage) => {
     const node = await stage.node(gzipConfig(stage));
     const reader = await subscribe(stage, node);
     for (const [problem, make] of wrongFiles) {

@@ -24,7 +24,7 @@ async function nodeAndAdmin(stage, limits, options) {
   return [node, byAdmin];
 }
 
-scenario('at limits.connections the connection that has been idle for longest makes room', async (stage) => {
+scenario('at limits.connections, the longest idle connection is closed for a new one', async (stage) => {
   const [node, admin] = await nodeAndAdmin(stage, { connections: 4 });
   const first = await idleWire(stage, node);
   const second = await connect(stage, node);
@@ -58,7 +58,7 @@ scenario('a burst of new connections is served, each at the cost of an idle one'
   await until('the idle ones are gone', async () => (await admin.metric('sse_server_admitted')) === 200);
 });
 
-scenario('without descriptors an idle connection makes room', async (stage) => {
+scenario('an idle connection is closed when file descriptors run out', async (stage) => {
   const prefix = ['sh', '-c', 'ulimit -n 64; exec "$@"', 'limited'];
   const [node, admin] = await nodeAndAdmin(stage, { connections: 1000 }, { prefix });
   const stream = await stage.subscribe(node, '/subscribe/c');

@@ -76,7 +76,7 @@ scenario('a node serves the document', async (stage) => {
 });
 
 scenario(
-  'answers to the requests that schemathesis makes up are as the document says',
+  'responses to the requests that schemathesis generates match the document',
   async (stage) => {
     // A stream that has no event to be left after ends by its age.
     const config = { stream: { max_age: '1s' }, console: { enabled: true }, presence: { channels: ['*'] } };
@@ -95,7 +95,7 @@ scenario(
 );
 
 scenario(
-  'answers that need a run, a peer, an open stream or credentials are as the document says',
+  'responses that need a run, a peer, an open stream or credentials match the document',
   async (stage) => {
     const key = await newToken({ name: 'ann', publish: '*', subscribe: '*', admin: '*' });
     const weak = await newToken({ name: 'bob', publish: 'other' });

@@ -23,7 +23,7 @@ const elements = (xml, name) =>
   [...xml.matchAll(new RegExp(`<${name}\\b([^>]*)>`, 'g'))].map(([, text]) => attributes(text));
 
 scenario(
-  'sslscan finds nothing that is less than strong',
+  'sslscan reports only strong settings',
   async (stage) => {
     const authority = new Authority(stage);
     const { certificate, key } = authority.issue('DNS:a.example');

@@ -8,7 +8,7 @@ import { range } from '../../harness/disk.mjs';
 import { mockTopic, recordCount } from '../../harness/kafka.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { stopsWarning, warns } from '../../harness/told.mjs';
+import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { selectTransports } from '../../harness/transports.mjs';
 import { have, latest } from '../../harness/values.mjs';
 import { pause, until } from '../../harness/wait.mjs';

@@ -8,7 +8,7 @@ import { mockTopic, recordCount } from '../../harness/kafka.mjs';
 import { run } from '../../harness/process.mjs';
 import { reload } from '../../harness/reload.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { warns } from '../../harness/told.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { have, latest } from '../../harness/values.mjs';
 import { until } from '../../harness/wait.mjs';
 

@@ -7,7 +7,7 @@ import { signed } from '../../harness/mercure.mjs';
 import { run } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { bearer } from '../../harness/tokens.mjs';
-import { warns } from '../../harness/told.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { have, latest } from '../../harness/values.mjs';
 
 const slow = { seconds: 120 };

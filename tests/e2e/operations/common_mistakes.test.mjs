@@ -24,7 +24,7 @@ scenario('a flag that other programs have is rejected with the name of ours', as
   }
 });
 
-scenario('a refusal names the mistake in a token', async (stage) => {
+scenario('a rejection names the mistake in a token', async (stage) => {
   const node = await tenantNode(stage);
   const withBreak = await Signer.make('HS256', undefined, { secret: `${secret}\n` });
   const mistakes = [
@@ -42,7 +42,7 @@ scenario('a refusal names the mistake in a token', async (stage) => {
   }
 });
 
-scenario('an answer names the mistake in a publish', async (stage) => {
+scenario('a response names the mistake in a publish', async (stage) => {
   const node = await stage.node();
   const own = await call(node, 'POST', '/publish/c', { body: '{"id":7,"state":"paid"}', headers: json });
   assert.equal(own.status, 400);
@@ -56,7 +56,7 @@ scenario('an answer names the mistake in a publish', async (stage) => {
   assert.match(html.json().hint, /send text\/plain/);
 });
 
-scenario('a stream and a poll name the parameters that they do not read', async (stage) => {
+scenario('a stream and a poll name the parameters that they ignore', async (stage) => {
   const node = await stage.node();
   const reader = await stage.subscribe(node, '/subscribe/c?latest=true&since=5m&_=17');
   await post(node, {}, '/publish/c');
@@ -66,7 +66,7 @@ scenario('a stream and a poll name the parameters that they do not read', async 
   assert.equal((await call(node, 'GET', '/events?channel=c&last=1')).json().ignored, undefined);
 });
 
-scenario('a token file may have offsets and comments, and its mistakes are told by line', async (stage) => {
+scenario('a token file may have time zone offsets and comments, and its errors name the line', async (stage) => {
   const file = join(folder(stage), 'tokens.json');
   const check = (content, ...more) => {
     writeFileSync(file, content);

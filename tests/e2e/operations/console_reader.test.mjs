@@ -38,7 +38,7 @@ async function followed(answers, single) {
   return seen;
 }
 
-test('a byte order mark is left out, and characters may be cut anywhere', async () => {
+test('a byte order mark is removed, and characters may be split anywhere', async () => {
   const bytes = Buffer.from('\uFEFFdata: grün 😀\n\n');
   for (let i = 0; i <= bytes.length; i += 1) {
     const { datas } = await followed([() => answer([bytes.subarray(0, i), bytes.subarray(i)])]);
@@ -46,7 +46,7 @@ test('a byte order mark is left out, and characters may be cut anywhere', async 
   }
 });
 
-test('a stream is opened again from the last id, also after a refusal for now', async () => {
+test('a stream resumes from the last ID, also after a temporary rejection', async () => {
   const seen = await followed([
     () => answer([Buffer.from('retry: 1\nid: 1\ndata: a\n\nid: 2\ndata: lost')]),
     () => new Response('', { status: 503 }),
@@ -62,7 +62,7 @@ test('a stream is opened again from the last id, also after a refusal for now', 
   );
 });
 
-test('a stream that breaks before its first line is read goes on from where its head said', async () => {
+test('a stream that breaks before its first line resumes from the position in its headers', async () => {
   const body = new ReadableStream({ start: (controller) => controller.error(new TypeError('network')) });
   const broken = () => new Response(body, { headers: { ...type, 'last-event-id': '7' } });
   const seen = await followed([broken, () => answer([Buffer.from('id: 8\ndata: a\n\n')])]);
@@ -79,7 +79,7 @@ test("only the node's comment ends a stream, and one of several channels ends wi
   assert.deepEqual([several.over, several.asked], [true, ['', '1', '2']]);
 });
 
-test('a refusal for good ends it, with what the node says', async () => {
+test("a permanent rejection ends the stream with the node's error", async () => {
   const problem = JSON.stringify({ detail: 'token: unknown' });
   const refused = { status: 401, message: 'token: unknown' };
   await assert.rejects(followed([() => new Response(problem, { status: 401 })]), refused);

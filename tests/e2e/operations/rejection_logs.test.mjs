@@ -27,7 +27,7 @@ async function told(node, pattern) {
 const post = (node, headers = {}, path = '/publish/news') =>
   call(node, 'POST', path, { body: 'x', headers: { ...text, ...headers } });
 
-scenario('a refused request leaves one line for its reason, and a count when the node stops', async (stage) => {
+scenario('a rejection is logged once for each reason, with a count when the node stops', async (stage) => {
   const node = await stage.node({ auth: ['jwt'], jwt: { secret } });
   for (let i = 0; i < 5; i++) assertProblem(await post(node), 401);
   const line = await told(node, /no credentials/);
@@ -46,7 +46,7 @@ scenario('a refused request leaves one line for its reason, and a count when the
   );
 });
 
-scenario('credentials in the wrong place are named with the right one, and are not logged', async (stage) => {
+scenario('the error for misplaced credentials says where they belong, and they are not logged', async (stage) => {
   const node = await stage.node({ auth: ['jwt'], jwt: { secret } });
   const token = await (await Signer.make('HS256', undefined, { secret })).token({ sse: { publish: ['*'] } });
   const query = await post(node, {}, `/publish/news?token=${token}`);
@@ -60,7 +60,7 @@ scenario('credentials in the wrong place are named with the right one, and are n
   assert.ok(!node.log.includes(token.slice(-20)), 'no token is in the log');
 });
 
-scenario('a token that lacks a claim or a right is told which', async (stage) => {
+scenario('the error for a token names the missing claim or permission', async (stage) => {
   const signer = await Signer.make('HS256', undefined, { secret });
   const key = await newToken({ subscribe: '*' });
   const jwt = { secret, issuer: ['me'], audience: ['events'] };
@@ -82,7 +82,7 @@ scenario('a token that lacks a claim or a right is told which', async (stage) =>
   await told(node, /no permissions claim \(sse\)/);
 });
 
-scenario('the origin of a refused page is told, and the options that let it in', async (stage) => {
+scenario('the error for a rejected origin names it and the options that allow it', async (stage) => {
   const off = await stage.node({});
   const answer = await post(off, { origin: page });
   const detail = assertProblem(answer, 403, 'forbidden').detail;
@@ -97,7 +97,7 @@ scenario('the origin of a refused page is told, and the options that let it in',
   assert.match(assertProblem(await post(on, { origin: 'null' }), 403).detail, /"null"; .*cannot be allowed/);
 });
 
-scenario('the log tells of a page whose browser hides the answer from it', async (stage) => {
+scenario('the node logs a request whose response CORS hides from the page', async (stage) => {
   const node = await stage.node({});
   const reader = await stage.subscribe(node, '/subscribe/news', { headers: { ...stream, origin: page } });
   assert.equal(reader.status, 200);
@@ -117,7 +117,7 @@ scenario('the log tells of a page whose browser hides the answer from it', async
   assert.equal(refusals(own).length, 1);
 });
 
-scenario('what users send stays one short line of the log', async (stage) => {
+scenario('user input is logged as one short line', async (stage) => {
   const node = await stage.node({ auth: ['jwt'], jwt: { secret }, log: { format: 'text' } });
   const hostile = await post(node, { origin: `http://evil.example/\u009b31m${'x'.repeat(3000)}` });
   assertProblem(hostile, 403);
@@ -148,7 +148,7 @@ const refused = [
   ['no HTTP at all', bare('\x16\x03\x01\x02\r\n\r\n'), 400, '', /./],
 ];
 
-scenario('every refused request is in the log and in /status, whatever its protocol', async (stage) => {
+scenario('every rejected request is in the log and in /status, whatever its protocol', async (stage) => {
   const node = await stage.node(hubConfig({ mercure: { anonymous: false } }));
   for (const [kind, send, status, path, reason] of refused) {
     await send(node, stage);
@@ -167,7 +167,7 @@ scenario('every refused request is in the log and in /status, whatever its proto
     );
 });
 
-scenario('a list of refused requests shows no token, and no probe', async (stage) => {
+scenario('a list of rejected requests shows no token, and no probe', async (stage) => {
   const node = await stage.node({ auth: ['jwt', 'open'], open: { admin: ['*'] }, jwt: { secret } });
   await post(node, {}, '/publish/news&access_token=eyJhbGciOi');
   await call(node, 'GET', '/readyz');
@@ -177,7 +177,7 @@ scenario('a list of refused requests shows no token, and no probe', async (stage
   );
 });
 
-scenario('a line of a batch that is not published is told, though the others are', async (stage) => {
+scenario('a rejected line of a batch is reported even if the other lines are published', async (stage) => {
   const node = await stage.node();
   const body = '{"channel":"c","data":1}\n{"channel":"c","price":1}';
   assert.equal((await call(node, 'POST', '/publish', { body })).status, 207);
@@ -185,7 +185,7 @@ scenario('a line of a batch that is not published is told, though the others are
   assert.deepEqual([row.status, row.path, row.count], [400, '/publish', 1]);
 });
 
-scenario('a stream that is refused for now is told, though its client gets 200', async (stage) => {
+scenario('a temporarily rejected stream is reported although its status is 200', async (stage) => {
   const node = await stage.node({ limits: { channels: 1 } });
   await stage.subscribe(node, '/subscribe/a');
   const second = await stage.subscribe(node, '/subscribe/b', { raw: true });
@@ -194,7 +194,7 @@ scenario('a stream that is refused for now is told, though its client gets 200',
   assert.deepEqual([row.status, row.path, row.reason], [200, '/subscribe/b', 'channels: limits.channels is reached']);
 });
 
-scenario('check warns of what counts for nothing, says what the node will be, and is content', async () => {
+scenario('check warns about unused options, prints a summary, and succeeds', async () => {
   const check = async (...flags) => {
     const { code, stdout, stderr } = await run(['check', ...flags.flatMap(([key, value]) => [`--${key}`, value])]);
     assert.equal(code, 0, stderr);
@@ -217,7 +217,7 @@ scenario('check warns of what counts for nothing, says what the node will be, an
   assert.doesNotMatch((await check(['http.address', '127.0.0.1'])).warnings, /warning/);
 });
 
-scenario('start warns of the same', async (stage) => {
+scenario('start warns about unused options too', async (stage) => {
   const node = await stage.node({ jwt: { secret }, gossip: { hosts: ['a'] } });
   await node.logged(/options-unused.*jwt\.secret/);
   await node.logged(/options-unused.*gossip\.hosts/);

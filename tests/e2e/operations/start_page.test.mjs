@@ -6,7 +6,7 @@ import { scenario } from '../../harness/stage.mjs';
 
 const browser = { accept: 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8' };
 
-scenario('whoever opens the address of a node in a browser gets links to go on', async (stage) => {
+scenario("a browser that opens the node's address receives a start page with links", async (stage) => {
   const admin = await freePort();
   const node = await stage.node({ console: { enabled: true }, admin: { port: admin } });
   const plain = await stage.node({ node: { name: 'n2' } });
@@ -26,7 +26,7 @@ scenario('whoever opens the address of a node in a browser gets links to go on',
   assert.doesNotMatch(without.body, /href="console"/);
 });
 
-scenario('others are told of / what they are told of any path without a route', async (stage) => {
+scenario('other clients receive the same 404 for / as for an unknown path', async (stage) => {
   const node = await stage.node();
   const headersOf = async (path, headers) => {
     const { status, body, headers: all } = await call(node, 'GET', path, { headers });
@@ -39,7 +39,7 @@ scenario('others are told of / what they are told of any path without a route', 
   assertProblem(await call(node, 'GET', '/nowhere', { headers: browser }), 404);
 });
 
-scenario('the module for pages is served to everybody, and read by pages that may subscribe', async (stage) => {
+scenario('the browser client is served without credentials, to all origins that may subscribe', async (stage) => {
   const admin = await freePort();
   const origin = 'https://app.example';
   const off = await stage.node({ admin: { port: admin } });

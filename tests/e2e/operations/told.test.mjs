@@ -8,7 +8,7 @@ import { freePort } from '../../harness/node.mjs';
 import { events, FakePeer, filled, hello } from '../../harness/relay_peer.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
 import { tlsNode } from '../../harness/tls_node.mjs';
-import { gossips, startUnready, warns } from '../../harness/told.mjs';
+import { gossips, startUnready, warns } from '../../harness/warnings.mjs';
 import { until } from '../../harness/wait.mjs';
 
 for (const [what, first, second] of [

@@ -26,7 +26,7 @@ async function finds(node, user, expected, reach = 'members') {
   return found;
 }
 
-scenario('an identity is found on another node, with its end and its refusals', async (stage) => {
+scenario('an identity is found on another node, with its expiry and its rejections', async (stage) => {
   const ann = await newToken({ name: 'ann', subscribe: 'news' });
   ann.row.expires = timeIn(600);
   const token = { file: new TokenFile(stage, ann).path };
@@ -58,7 +58,7 @@ async function nodeOfAnnAndBob(stage) {
 
 const refusalsOf = async (node, user) => (await lookUp(node, user)).nodes[0].refused;
 
-scenario("neither another user nor a stranger pushes out an identity's refusal", async (stage) => {
+scenario("other users and anonymous clients cannot evict an identity's rejections", async (stage) => {
   const [node, ann, bob] = await nodeOfAnnAndBob(stage);
   await call(node, 'GET', '/subscribe/secret', ann);
   const socket = connect(node.port, '127.0.0.1').on('error', () => {});
@@ -76,14 +76,14 @@ scenario("neither another user nor a stranger pushes out an identity's refusal",
   assert.deepEqual(await refusalsOf(node, 'u0'), []);
 });
 
-scenario('refusals of one path are told apart by their reasons', async (stage) => {
+scenario('rejections of one path are distinguished by their reasons', async (stage) => {
   const [node, ann] = await nodeOfAnnAndBob(stage);
   for (const room of [1, 2, 2]) await call(node, 'GET', `/subscribe?channel=room/${room}`, ann);
   const rows = (await refusalsOf(node, 'ann')).map((row) => `${row.reason.match(/room\/\d/)} ${row.count}`);
   assert.deepEqual(rows, ['room/2 2', 'room/1 1']);
 });
 
-scenario('a client that does not read has a backlog, and long lists are cut', async (stage) => {
+scenario('a client that does not read has a backlog, and long lists are truncated', async (stage) => {
   const node = await stage.node();
   const socket = connect(node.port, '127.0.0.1').on('error', () => {});
   stage.defer(() => socket.destroy());
@@ -100,7 +100,7 @@ scenario('a client that does not read has a backlog, and long lists are cut', as
 });
 
 onEachTransport(
-  'all nodes answer, and one that has gone is named',
+  'all nodes respond to a lookup, and an unreachable one is named',
   async (stage, [a, b]) => {
     await stage.subscribe(b, '/channel/c/client/ann');
     await finds(a, 'ann', ['a 0', 'b 1'], 'listeners');
@@ -123,7 +123,7 @@ async function servesWithoutReach(stage, cluster) {
 }
 
 scenario(
-  'nats: a login without the subject serves events, and the look-up says so',
+  'nats: a login without the subject serves events, and the lookup says so',
   async (stage) => {
     const rights = `authorization { users: [{ user: sse, password: p, permissions: {
     publish: ["sse.>", "$JS.API.>", "$JS.FC.>"], subscribe: ["_INBOX.>"] } }] }`;
@@ -133,7 +133,7 @@ scenario(
   { skip: missing },
 );
 
-scenario('redis: a login without the key serves events, and the look-up says so', async (stage) => {
+scenario('redis: a login without the key serves events, and the lookup says so', async (stage) => {
   const cluster = await startCluster(stage, transports.redis, { size: 0 });
   await cluster.server.cli('acl', 'setuser', 'sse', 'on', '>p', '~{sse}:log', '~{sse}:head', '~{sse}:*:*', '+@all');
   await servesWithoutReach(stage, cluster);
@@ -164,7 +164,7 @@ released(
   { only: (release) => release.supports('user-lookup') },
 );
 
-scenario('a tried token gets the verdict of a real request, and only admin on * may ask', async (stage) => {
+scenario('a token test has the result of a real request, and requires admin on *', async (stage) => {
   const ann = await newToken({ name: 'ann', subscribe: 'news', admin: 'news' });
   const root = await newToken({ name: 'root', subscribe: '*', admin: '*' });
   const node = await stage.node({ auth: ['token'], token: { file: new TokenFile(stage, ann, root).path } });

@@ -10,7 +10,7 @@ import { Database, Postgres, cluster, pooled, readerOf, reading } from '../../ha
 import { schema, withReader } from '../../harness/postgres.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
-import { stopsWarning, warns } from '../../harness/told.mjs';
+import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { selectTransports, transports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -160,7 +160,7 @@ describe('input/postgres', { concurrency: 5 }, () => {
   );
 
   scenario(
-    'the database is killed: streams go on, /status says so, and nothing is missing',
+    'the database is killed: streams stay open, /status warns, and no event is lost',
     async (stage) => {
       const all = await scene(stage, transports.relay);
       const { server, database, nodes, pgbench, load } = all;
@@ -186,7 +186,7 @@ describe('input/postgres', { concurrency: 5 }, () => {
 
   for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
     scenario(
-      `${transport.name}: a node that stood still for longer than its lease publishes nothing twice`,
+      `${transport.name}: a node that was paused for longer than its lease publishes nothing twice`,
       async (stage) => {
         const all = await scene(stage, transport);
         const finishLoad = all.load();
@@ -240,7 +240,7 @@ describe('input/postgres', { concurrency: 5 }, () => {
   }
 
   scenario(
-    'a node that reaches no peer deletes no row, unless that has left in order',
+    'a node that reaches no peer deletes no row, unless the peer has shut down gracefully',
     async (stage) => {
       const database = await (await Postgres.begin(stage)).database();
       const ports = [await freePort(), await freePort()];
@@ -284,7 +284,7 @@ describe('input/postgres', { concurrency: 5 }, () => {
   }
 
   scenario(
-    'a replica that lags takes over behind PgBouncer, and gives out xids and ids again',
+    'a lagging replica is promoted behind PgBouncer, and reuses xids and IDs',
     async (stage) => {
       const server = await Postgres.begin(stage);
       const database = await server.database();

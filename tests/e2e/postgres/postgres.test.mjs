@@ -7,7 +7,7 @@ import { call } from '../../harness/http.mjs';
 import { Postgres, pooled, readerOf, reading, schema, sleeps, withReader } from '../../harness/postgres.mjs';
 import { root, run } from '../../harness/process.mjs';
 import { Stage, scenario } from '../../harness/stage.mjs';
-import { stopsWarning, warns } from '../../harness/told.mjs';
+import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const shared = new Stage();
@@ -39,7 +39,7 @@ describe('input/postgres', { concurrency: 3 }, () => {
     await database.emptied();
   });
 
-  scenario('what is rolled back is not published, and an open transaction holds up nobody', async (stage) => {
+  scenario('rolled-back rows are not published, and an open transaction blocks no others', async (stage) => {
     const { database, reader, publish } = await begin(stage);
     const [long, undone] = [await database.session(stage), await database.session(stage)];
     await long.query(`BEGIN; SELECT sse_publish('c', 'late');
@@ -55,7 +55,7 @@ describe('input/postgres', { concurrency: 3 }, () => {
     await database.emptied();
   });
 
-  scenario('a transaction of many rows, or of large ones, comes whole and in order', async (stage) => {
+  scenario('a transaction of many rows, or of large ones, arrives complete and in order', async (stage) => {
     const { database, reader } = await begin(stage, { stream: { backlog_bytes: '64MiB', backlog_events: 10000 } });
     await database.query("SELECT sse_publish('c', n::text) FROM generate_series(1, 3000) n");
     await database.query("SELECT sse_publish('c', rpad(n::text, 900000)) FROM generate_series(3001, 3012) n");
@@ -66,7 +66,7 @@ describe('input/postgres', { concurrency: 3 }, () => {
     await database.emptied();
   });
 
-  scenario('a row that cannot be published sse_refused, and the next one comes', async (stage) => {
+  scenario('a row that cannot be published moves to sse_refused, and the next one arrives', async (stage) => {
     const made = await server.database(schema, "ENCODING 'SQL_ASCII' TEMPLATE template0");
     const { database, node, reader, publish } = await begin(stage, { limits: { body: '1KiB' } }, made);
     await call(node, 'PUT', '/publish/over', { body: 'all', headers: { 'content-type': 'text/plain' } });
@@ -123,15 +123,18 @@ describe('input/postgres', { concurrency: 3 }, () => {
   });
 
   for (const mode of ['session', 'transaction']) {
-    scenario(`behind PgBouncer in ${mode} mode it reads, and says whether it has to poll`, async (stage) => {
-      const behind = await pooled(stage, await server.database(), mode);
-      const { node, reader, publish } = await begin(stage, {}, behind);
-      await node.logged(/postgres-reading/);
-      assert.equal(/postgres-polling.*100 ms/.test(node.log), mode === 'transaction');
-      if (mode === 'session') await sleeps(behind);
-      await publish('through');
-      assert.deepEqual(await reader.take(1), ['through']);
-    });
+    scenario(
+      `behind PgBouncer in ${mode} mode the node reads the outbox, and logs whether it has to poll`,
+      async (stage) => {
+        const behind = await pooled(stage, await server.database(), mode);
+        const { node, reader, publish } = await begin(stage, {}, behind);
+        await node.logged(/postgres-reading/);
+        assert.equal(/postgres-polling.*100 ms/.test(node.log), mode === 'transaction');
+        if (mode === 'session') await sleeps(behind);
+        await publish('through');
+        assert.deepEqual(await reader.take(1), ['through']);
+      },
+    );
   }
 
   scenario('a node that stops hands the table over at once', async (stage) => {
@@ -185,19 +188,22 @@ describe('input/postgres', { concurrency: 3 }, () => {
     });
   }
 
-  scenario('without its tables a node serves, says what to do, and reads once they are there', async (stage) => {
-    const database = await server.database('SELECT 1');
-    const node = await stage.node(reading(database));
-    assert.match((await warns(node, /postgres-away/)).text, /run postgres\.sql/);
-    const reader = await stage.subscribe(node, '/subscribe/c');
-    await database.query(schema);
-    await database.query("SELECT sse_publish('c', 'there')");
-    await database.query(schema);
-    assert.deepEqual(await reader.take(1), ['there']);
-    await stopsWarning(node, /postgres-away/);
-  });
+  scenario(
+    'without its tables, a node serves clients, logs a remedy, and starts reading once they exist',
+    async (stage) => {
+      const database = await server.database('SELECT 1');
+      const node = await stage.node(reading(database));
+      assert.match((await warns(node, /postgres-away/)).text, /run postgres\.sql/);
+      const reader = await stage.subscribe(node, '/subscribe/c');
+      await database.query(schema);
+      await database.query("SELECT sse_publish('c', 'there')");
+      await database.query(schema);
+      assert.deepEqual(await reader.take(1), ['there']);
+      await stopsWarning(node, /postgres-away/);
+    },
+  );
 
-  scenario('the SQL and the JavaScript of docs/postgres.md work, with the rights that it gives', async (stage) => {
+  scenario('the SQL and the JavaScript of docs/postgres.md work, with the documented grants', async (stage) => {
     const page = readFileSync(join(root, 'docs/postgres.md'), 'utf8');
     const blocks = (language) =>
       [...page.matchAll(RegExp(`\`\`\`${language}\n([^]*?)\`\`\``, 'g'))].map(([, text]) => text);
@@ -218,7 +224,7 @@ describe('input/postgres', { concurrency: 3 }, () => {
     await database.emptied();
   });
 
-  scenario('a wrong address is refused at the start, and its password is not shown', async () => {
+  scenario('an invalid URL is rejected at startup, and its password is not shown', async () => {
     for (const more of [[], ['--postgres.url', 'postgresql://u:hunter2@[::1/x']]) {
       const { code, output } = await run(['check', '--input', 'postgres', ...more]);
       assert.notEqual(code, 0);

@@ -10,7 +10,7 @@ import { assertProblem } from '../../harness/http.mjs';
 import { assertHistory, isAvailable, logConfig, logTest, send, sendBatch } from '../../harness/postgres_log.mjs';
 import { PostgresServer } from '../../harness/postgres_server.mjs';
 import { logSchema, logUrl, startLogServer } from '../../harness/postgres_storage.mjs';
-import { warns } from '../../harness/told.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const reports = (node, text) => warns(node, /^postgres-log-away$/, text);

@@ -4,7 +4,7 @@ import { after, before, describe } from 'node:test';
 import { assertHistory, isAvailable, logTest, send } from '../../harness/postgres_log.mjs';
 import { OwnedDatabase, roleFlags, startServerWithRoles } from '../../harness/postgres_setup.mjs';
 import { Stage } from '../../harness/stage.mjs';
-import { stopsWarning, warns } from '../../harness/told.mjs';
+import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const shared = new Stage();

@@ -10,7 +10,7 @@ import { assertHistory, isAvailable, logConfig, logTest, send } from '../../harn
 import { serverFolder } from '../../harness/postgres_server.mjs';
 import { logUrl, startLogServer, user } from '../../harness/postgres_storage.mjs';
 import { Proxy } from '../../harness/proxy.mjs';
-import { warns } from '../../harness/told.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const withInput = (url, options) => ({ ...logConfig(url, options), input: ['postgres'] });

@@ -8,7 +8,7 @@ import { freePort } from '../../harness/node.mjs';
 import { Postgres, readerOf, reading, schema, sleeps, withReader } from '../../harness/postgres.mjs';
 import { lastBeforeValues, released } from '../../harness/released.mjs';
 import { Stage, linked, scenario } from '../../harness/stage.mjs';
-import { stopsWarning, warns } from '../../harness/told.mjs';
+import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { have, latest } from '../../harness/values.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
@@ -32,7 +32,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
   });
   after(() => shared.close());
 
-  scenario('a first installation gives default privileges nothing, and a second one takes nothing', async (stage) => {
+  scenario('a first installation ignores default privileges, and a second one revokes nothing', async (stage) => {
     const database = await server.database(likeSupabase + schema + grants + schema);
     const rights = await database.query(`SELECT relname FROM pg_class, aclexplode(relacl)
       WHERE relname LIKE 'sse%' AND grantee IN (0, 'anon'::regrole, 'web'::regrole)`);
@@ -46,7 +46,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
   });
 
   released(
-    'a node reads its tables, and names what the new file brings and who has too much',
+    'a node reads the released tables, and warns about the old schema and excessive privileges',
     async (stage, release) => {
       const database = await server.database(likeSupabase + schemaOf(release) + grants);
       const { node, reader, publish } = await withReader(stage, database, asNodes(database));
@@ -97,7 +97,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
   );
 
   released(
-    'after an upgrade by an administrator, backups go on, and the owner can run the file again',
+    'after an upgrade by an administrator, backups keep working, and the owner can run the file again',
     async (_stage, release) => {
       const database = await server.database(`GRANT ALL ON SCHEMA public TO shop; SET ROLE shop;
         ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO web;
@@ -111,7 +111,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
     { ...ofPostgres, starts: false },
   );
 
-  scenario('sse_remove removes a value, and is refused outside the groups, as is a value too many', async (stage) => {
+  scenario('sse_remove removes a value, and rows outside the groups or over the budget are rejected', async (stage) => {
     const database = await server.database(schema + grants);
     const { node } = await withReader(stage, database, { ...latest, latest: { budget: '4KiB' } });
     const reader = await stage.subscribe(node, '/subscribe?match=s/*');
@@ -174,7 +174,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
     assert.deepEqual(await reader.take(1), ['[1]']);
   });
 
-  scenario('sse_publish reads no more under an old snapshot', async (stage) => {
+  scenario('sse_publish reads no additional blocks under an old snapshot', async (stage) => {
     const database = await server.database();
     const [report, session] = [await database.session(stage), await database.session(stage)];
     const blocks = async () => {
@@ -188,7 +188,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
     assert.ok((await blocks()) <= first + 2);
   });
 
-  scenario('rows that UTF-8 cannot hold are refused, and those around them come', async (stage) => {
+  scenario('rows that are not valid UTF-8 are rejected, and their neighbors are published', async (stage) => {
     const database = await server.database(schema, "ENCODING 'WIN1252' TEMPLATE template0");
     const { reader } = await withReader(stage, database);
     await database.query(`SELECT sse_publish('c', CASE WHEN n % 500 = 0 THEN E'\\x81' ELSE 'ä' || n END)
@@ -204,7 +204,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
   });
 
   scenario(
-    'rows that row security hides wait, and come once a policy shows them',
+    'rows that row security hides are published once a policy reveals them',
     async (stage) => {
       const database = await server.database(`${schema} ${grants} ALTER TABLE sse_events ENABLE ROW LEVEL SECURITY;
         CREATE POLICY some_rows ON sse_events TO nodes USING (data <> 'hidden')`);
@@ -220,7 +220,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
     { seconds: 60 },
   );
 
-  scenario('a row that cannot be deleted is told, and comes once', async (stage) => {
+  scenario('a row that cannot be deleted causes a warning, and is published once', async (stage) => {
     const database = await server.database(`${schema} ${grants} ALTER TABLE sse_events ENABLE ROW LEVEL SECURITY;
       CREATE POLICY reads ON sse_events FOR SELECT TO nodes USING (true)`);
     const { node, reader, publish } = await withReader(stage, database, asNodes(database));
@@ -241,7 +241,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
     await database.emptied();
   });
 
-  scenario('a row with the latest time that the server knows holds up no other', async (stage) => {
+  scenario('a row with the maximum timestamp blocks no other row', async (stage) => {
     const { database, reader, publish } = await withReader(stage, await server.database());
     await database.query("INSERT INTO sse_events (at, channel, data) VALUES ('294276-12-01', 'c', 'late')");
     await publish('next');
@@ -249,7 +249,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
     await database.emptied();
   });
 
-  scenario('emptied tables are noticed, and events go on', async (stage) => {
+  scenario('emptying the tables causes a warning, and later events are published', async (stage) => {
     const database = await server.database();
     const { node, reader, publish } = await withReader(stage, database);
     await publish('before');
@@ -275,7 +275,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
     assert.deepEqual(notified, ['emptied', 'sse_events']);
   });
 
-  scenario('a transaction can be prepared after a quiet time', async (stage) => {
+  scenario('a transaction can be prepared after an idle period', async (stage) => {
     const database = await (await Postgres.begin(stage, ['max_prepared_transactions=2'])).database();
     const session = await database.session(stage);
     await session.query('UPDATE sse_offset SET asleep = true');
@@ -286,7 +286,7 @@ describe('input/postgres', { concurrency: 4 }, () => {
     assert.deepEqual(await reader.take(1), ['prepared']);
   });
 
-  scenario('the fault of each host is told, and no part of a password', async (stage) => {
+  scenario("the warning has each host's error, and no part of a password", async (stage) => {
     const at = (rest) => stage.node(reading({ url: `postgresql://${rest}` }));
     const two = await at(`postgres@127.0.0.1:${await freePort()},127.0.0.1:${server.port}/no`);
     assert.match((await warns(two, /postgres-away/)).text, /refused.*"no" does not exist/);

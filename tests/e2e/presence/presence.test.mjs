@@ -8,7 +8,7 @@ import { assertCounter } from '../../harness/metrics.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
-scenario('every node lists the clients of a channel, and tells who comes and goes', async (stage) => {
+scenario('every node lists the clients of a channel, and announces joins and leaves', async (stage) => {
   const nodes = await stage.pair(config);
   await stage.subscribe(nodes[0], as('ann'));
   await agree(nodes, ['ann']);
@@ -29,7 +29,7 @@ scenario('every node lists the clients of a channel, and tells who comes and goe
   assert.deepEqual(await changes(watcher, 1), [`-${joined.slice(1)}`]);
 });
 
-scenario('a page that is loaded anew does not leave, also when another node answers', async (stage) => {
+scenario('reloading a page causes no leave, even if it reconnects to another node', async (stage) => {
   const nodes = await stage.pair(config);
   const watcher = await stage.subscribe(nodes[0], watching);
   const ann = await stage.subscribe(nodes[0], as('ann'));
@@ -57,7 +57,7 @@ scenario('a client resumes joins and leaves like events', async (stage) => {
   assert.ok(seen.includes('+bob'), String(seen));
 });
 
-scenario('a killed node takes its clients with it', async (stage) => {
+scenario('the clients of a killed node are removed from the list', async (stage) => {
   const nodes = await stage.pair(config);
   const watcher = await stage.subscribe(nodes[1], watching);
   await moves(watcher, 1);
@@ -70,7 +70,7 @@ scenario('a killed node takes its clients with it', async (stage) => {
 });
 
 scenario(
-  'nodes that were apart agree again, and tell the clients of the other side as gone and back',
+  "partitioned nodes announce the other side's leaves and rejoins, and then converge",
   async (stage) => {
     const ports = [await freePort(), await freePort()];
     const proxies = await Promise.all(ports.map((port) => Proxy.to({ port })));
@@ -98,7 +98,7 @@ scenario(
   { seconds: 60 },
 );
 
-scenario('above presence.events there is only the list, and a metric counts what is not told', async (stage) => {
+scenario('above presence.events there is only the list, and a metric counts the omitted events', async (stage) => {
   const node = await stage.node({ presence: { channels: ['room/1'], events: 2 } });
   const watcher = await stage.subscribe(node, watching);
   for (const name of ['ann', 'bob', 'cid']) await stage.subscribe(node, as(name));

@@ -7,7 +7,7 @@ import { NatsServer, missing, prepareNode } from '../../harness/nats.mjs';
 import { agree, as, changes, config, watchingAs } from '../../harness/presence.mjs';
 import { released } from '../../harness/released.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { stopsWarning, warns } from '../../harness/told.mjs';
+import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { selectTransports, transports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
@@ -22,7 +22,7 @@ for (const transport of selectTransports({ hasServer: true })) {
       },
     );
 
-  shared('every node lists the clients of all, and tells who comes and goes', async (stage, { nodes }) => {
+  shared('every node lists all clients, and announces joins and leaves', async (stage, { nodes }) => {
     const ann = await stage.subscribe(nodes[0], watchingAs('ann'), { raw: true });
     assert.equal((await ann.next()).event, 'clients');
     assert.deepEqual(await changes(ann, 1), ['+ann']);
@@ -63,7 +63,7 @@ for (const transport of selectTransports({ hasServer: true })) {
     assert.deepEqual((await changes(ann, 2, 20000)).toSorted(), ['+cid', '-bob']);
   });
 
-  shared('a node that starts learns who is there', async (stage, cluster) => {
+  shared('a starting node receives the list of clients', async (stage, cluster) => {
     const { nodes } = cluster;
     const clients = Array.from({ length: 50 }, (_, i) => `c${i}`);
     await Promise.all(clients.map((client, i) => stage.subscribe(nodes[i % 3], as(client))));
@@ -103,7 +103,7 @@ for (const transport of selectTransports({ hasServer: true })) {
 for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
   const { plugin, skip } = transport;
   released(
-    `${transport.name}: a released node beside is not disturbed`,
+    `${transport.name}: a released node in the same cluster is not disturbed`,
     async (stage, release) => {
       const { nodes, storage } = await startCluster(stage, transport, { size: 2, config });
       const { options } = storage;
@@ -132,7 +132,7 @@ function reload(server, settings) {
 }
 
 scenario(
-  'nats: a right that the login lacks is named, and events go on',
+  'nats: a missing permission causes a warning, and events are still delivered',
   async (stage) => {
     for (const [lacking, ...allowed] of [
       ['Subscription to "sse-presence"', ', "sse-presence"', ''],
@@ -160,7 +160,7 @@ scenario(
 );
 
 scenario(
-  'nats: a right that is taken away and given back has its effect without a restart',
+  'nats: revoking and restoring a permission takes effect without a restart',
   async (stage) => {
     const all = rights(', "sse-presence"', ', "sse-presence"');
     const setup = { size: 2, config, options: login, serverSettings: { nats: rights('', '') } };
@@ -202,7 +202,7 @@ const losses = {
 for (const transport of selectTransports({ hasServer: true })) {
   const { skip } = transport;
   scenario(
-    `${transport.name}: a node whose notices do not come back is warned of, until they do`,
+    `${transport.name}: a node warns while its notices are not echoed`,
     async (stage) => {
       const { nodes, server } = await startCluster(stage, transport, { size: 1, config });
       const mend = await losses[transport.plugin](server);
@@ -215,7 +215,7 @@ for (const transport of selectTransports({ hasServer: true })) {
   );
 }
 
-scenario('redis: the rights of the README are enough', async (stage) => {
+scenario('redis: the permissions of the README are enough', async (stage) => {
   const options = { user: 'sse', password: 'secret' };
   const cluster = await startCluster(stage, transports.redis, { size: 0, config, options });
   const { server } = cluster;

@@ -7,7 +7,7 @@ import { startCluster } from '../../harness/cluster.mjs';
 import { agree, as, config } from '../../harness/presence.mjs';
 import { run } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { stopsWarning, warns } from '../../harness/told.mjs';
+import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { selectTransports, transports } from '../../harness/transports.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
@@ -58,7 +58,7 @@ const tagOf = (node) => [...node.log.matchAll(/"listening".*"tag" ?: ?"(\w+)"/g)
 
 describe('presence.hook', { concurrency: 8 }, () => {
   scenario(
-    'a channel is occupied, members come and go, and it is vacated 5 s later',
+    'a channel is occupied, members join and leave, and it is vacated 5 s later',
     async (stage) => {
       const hook = await endpoint(stage);
       const node = await stage.node(hook.config());
@@ -79,7 +79,7 @@ describe('presence.hook', { concurrency: 8 }, () => {
     { seconds: 60 },
   );
 
-  scenario('a channel that is empty for a moment stays occupied, and a crowd is not told one by one', async (stage) => {
+  scenario('a briefly empty channel stays occupied, and a large channel sends no member events', async (stage) => {
     const hook = await endpoint(stage);
     const node = await stage.node(hook.config({ events: 2 }));
     (await stage.subscribe(node, '/subscribe/room%2F1')).close();
@@ -95,7 +95,7 @@ describe('presence.hook', { concurrency: 8 }, () => {
   });
 
   scenario(
-    'an endpoint that answers wrongly, not at all or slowly gets all in order, one at a time',
+    'a failing, silent or slow endpoint receives all events in order, one request at a time',
     async (stage) => {
       const hook = await endpoint(stage);
       const node = await stage.node(hook.config({}, { timeout: '1s' }));
@@ -122,7 +122,7 @@ describe('presence.hook', { concurrency: 8 }, () => {
 
   for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
     scenario(
-      `${transport.name}: one node sends, and the next one repeats when it is killed`,
+      `${transport.name}: one node sends, and the next one resends when it is killed`,
       async (stage) => {
         const hook = await endpoint(stage);
         const nodes = byTag(await three(stage, transport, hook.config()));
@@ -148,7 +148,7 @@ describe('presence.hook', { concurrency: 8 }, () => {
   }
 
   scenario(
-    'the clients of a killed node are told as gone, whichever tag its successor has',
+    "a killed node's clients are reported as removed, whichever epoch its successor has",
     async (stage) => {
       const hook = await endpoint(stage);
       const nodes = byTag(await three(stage, transports.relay, hook.config()));
@@ -164,7 +164,7 @@ describe('presence.hook', { concurrency: 8 }, () => {
     { seconds: 60 },
   );
 
-  scenario('a request that is repeated has the time of its sending', async (stage) => {
+  scenario('a retried request has the time of the retry', async (stage) => {
     const hook = await endpoint(stage);
     const node = await stage.node(hook.config());
     const rejectedAt = [];
@@ -178,7 +178,7 @@ describe('presence.hook', { concurrency: 8 }, () => {
     assert.ok(hook.time > rejectedAt[1], `${rejectedAt[1] - hook.time} ms before the last rejection`);
   });
 
-  scenario('what is missing in the options is told at the start', async () => {
+  scenario('missing options are reported at startup', async () => {
     const url = ['--presence.hook.url', 'http://127.0.0.1:9/hook'];
     const secret = ['--presence.hook.secret', 's'];
     for (const [args, problem] of [

@@ -44,7 +44,7 @@ everywhere('a stream is a channel that an EventSource reads to its end', async (
   await expect(409, a, 'PUT', 'plain');
 });
 
-scenario('each request needs its right, and a fork the right to read its source', async (stage) => {
+scenario('each request needs its own permission, and a fork also needs to read its source', async (stage) => {
   const names = ['subscribe', 'publish', 'end', 'admin'];
   const keys = await Promise.all(names.map((right) => newToken({ [right]: 's*' })));
   const forker = await newToken({ publish: 'fork*', subscribe: 's1' });
@@ -70,7 +70,7 @@ scenario('each request needs its right, and a fork the right to read its source'
   await only('admin', 204, 'DELETE', 's2');
 });
 
-scenario('all methods and live reads work by HTTP/2', async (stage) => {
+scenario('all methods and live reads work over HTTP/2', async (stage) => {
   const session = await connect(stage, await stage.node(durable()));
   const path = '/v1/stream/s';
   const send = (method, body, headers) => request(session, method, path, { body, headers: { ...text, ...headers } });
@@ -88,7 +88,7 @@ scenario('all methods and live reads work by HTTP/2', async (stage) => {
 });
 
 everywhere(
-  'what is dropped is 410 and a gap, but not for a reader at the end',
+  'evicted data causes 410 or a gap, except for a reader at the end',
   async (stage, [a, b, c]) => {
     const first = await expect(201, a, 'PUT', 's', 'first');
     const second = await expect(204, a, 'POST', 's', 'second');
@@ -122,7 +122,7 @@ everywhere(
 );
 
 everywhere(
-  'what has left the memory is read from the log',
+  'data that was evicted from memory is read from the log',
   async (stage, [a, b], { transport }) => {
     const assertKept = await keptStreams(a);
     const parts = range(1, 30).map((n) => `${n}`.padEnd(100_000, 'x'));
@@ -140,7 +140,7 @@ everywhere(
 );
 
 everywhere(
-  'producers, ends, times and forks outlive a restart',
+  'producers, closed states, expiry times and forks survive a restart',
   async (stage, [node]) => {
     const assertKept = await keptStreams(node);
     await node.kill();
@@ -150,7 +150,7 @@ everywhere(
 );
 
 everywhere(
-  'the start names how long streams live, and none is promised more',
+  'the node logs the lifetime of streams at startup, and rejects a longer TTL',
   async (stage, [node], { transport }) => {
     const limit = transport.persistent ? `transport ${transport.plugin} .* after 1h` : 'only in memory';
     await node.logged(new RegExp(`protocol-keeps.*${limit}`));
@@ -173,7 +173,7 @@ scenario('without a log, durable.max_age and grow.max_bytes limit a stream', asy
   await expect(201, node, 'PUT', 's');
 });
 
-scenario('relay: a start with other nodes is refused, and one that appears later stops changes', async (stage) => {
+scenario('relay: configured peers prevent startup, and a peer that appears later blocks writes', async (stage) => {
   const http = { port: await freePort() };
   const hosts = { peers: [`127.0.0.1:${http.port}`] };
   await assert.rejects(stage.node(durable({ hosts })), /nats or redis.*hosts\.peers/);
@@ -192,7 +192,7 @@ scenario('relay: a start with other nodes is refused, and one that appears later
   await until('changes are taken again', async () => (await ask(node, 'POST', 's', 'two')).status === 204, 20000);
 });
 
-scenario('requests beyond the limits are refused', async (stage) => {
+scenario('requests beyond the limits are rejected', async (stage) => {
   const node = await stage.node(durable({ limits: { body: '1KiB' } }));
   await expect(201, node, 'PUT', 'f0', 'x'.repeat(1024));
   for (const method of ['PUT', 'POST']) await expect(413, node, method, 'f0', 'x'.repeat(1025));
@@ -213,7 +213,7 @@ scenario('requests beyond the limits are refused', async (stage) => {
   await expect(405, node, 'PATCH', 'f0');
 });
 
-scenario('a stream that has 1 MiB of producers takes no new one, but a fork', async (stage) => {
+scenario('a stream with 1 MiB of producers rejects a new producer, but accepts a fork', async (stage) => {
   const node = await stage.node(durable());
   const session = await connect(stage, node);
   await expect(201, node, 'PUT', 's');
@@ -229,7 +229,7 @@ scenario('a stream that has 1 MiB of producers takes no new one, but a fork', as
 });
 
 everywhere(
-  'a slow reader holds up nobody, and gets all',
+  'a slow reader blocks no others, and receives all data',
   async (stage, [node]) => {
     await expect(201, node, 'PUT', 's');
     let reader = await live(stage, node, 's');
@@ -261,7 +261,7 @@ everywhere(
   { where: { hasServer: false } },
 );
 
-scenario('a node that drains lets its readers go with their offsets', async (stage) => {
+scenario('a draining node ends its reads with their offsets', async (stage) => {
   const node = await diskNode(stage, durable());
   const offset = offsetOf(await expect(201, node, 'PUT', 's', 'one'));
   const reader = await live(stage, node, 's');
@@ -297,7 +297,7 @@ released(
   { only: (release) => release.has('transport-disk') },
 );
 
-scenario('a small append of JSON is refused if strict parsers would refuse it', async (stage) => {
+scenario('a small append of JSON is rejected if strict parsers would reject it', async (stage) => {
   const node = await stage.node({ protocol: ['durable'] });
   await expect(201, node, 'PUT', 'j', '', json);
   for (const body of ['1e999', '[1E+400]', '9'.repeat(400), '"\\ud800"', '"\\uDC00x"'])

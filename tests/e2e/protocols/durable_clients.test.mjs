@@ -26,7 +26,7 @@ everywhere("a producer's full batches are stored, and `live: false` reads all of
 });
 
 scenario(
-  "nats: a producer's full batches are stored with the max_payload that the manual names",
+  "nats: a producer's full batches are stored with the max_payload that the manual recommends",
   async (stage) => {
     const server = await NatsServer.start(stage, 'max_payload: 8MB\n');
     await storesFullBatches(stage, await natsNodes(stage, server, 2, durable()));
@@ -34,7 +34,7 @@ scenario(
   { skip: noNats },
 );
 
-everywhere('a read of many large appends is whole, as JSON and as bytes', async (_stage, [a, b]) => {
+everywhere('a read of many large appends is complete, as JSON and as bytes', async (_stage, [a, b]) => {
   const chat = await create(a);
   await expect(201, a, 'PUT', 'bytes');
   for (const id of range(1, 30)) {
@@ -47,7 +47,7 @@ everywhere('a read of many large appends is whole, as JSON and as bytes', async 
   assert.equal(await contentOf(b, 'bytes', offsetOf(answer)), '');
 });
 
-scenario("an operator's own limits count for appends, too", async (stage) => {
+scenario('configured limits also apply to appends', async (stage) => {
   const [plain, strict] = await Promise.all([
     stage.node(durable()),
     stage.node(durable({ limits: { body: '1MiB', body_time: '500ms' } })),
@@ -65,7 +65,7 @@ scenario("an operator's own limits count for appends, too", async (stage) => {
 });
 
 scenario(
-  'appendStream takes an answer that lasts longer than limits.body_time',
+  'appendStream accepts an LLM response that lasts longer than limits.body_time',
   async (stage) => {
     const node = await stage.node(durable());
     async function* answer() {
@@ -80,7 +80,7 @@ scenario(
   { seconds: 60 },
 );
 
-scenario("the offset that the Yjs server makes behind a snapshot's reads on", async (stage) => {
+scenario('a read continues from the offset that the Yjs server derives from a snapshot', async (stage) => {
   const node = await stage.node(durable());
   const [number, log] = offsetOf(await expect(201, node, 'PUT', 's', 'snapshot')).split('_');
   await expect(204, node, 'POST', 's', 'later');
@@ -89,7 +89,7 @@ scenario("the offset that the Yjs server makes behind a snapshot's reads on", as
   await expect(410, node, 'GET', `s?offset=${behind(2n)}`);
 });
 
-scenario('a stream does not expire under its long poll', async (stage) => {
+scenario('a stream does not expire during a long poll', async (stage) => {
   const node = await stage.node(durable());
   await expect(201, node, 'PUT', 's', '', { 'stream-ttl': 2 });
   for (const over = Date.now() + 4000; Date.now() < over;) {
@@ -97,7 +97,7 @@ scenario('a stream does not expire under its long poll', async (stage) => {
   }
 });
 
-scenario('a character that two appends share arrives whole, and a closed stream says so', async (stage) => {
+scenario('a character that is split across appends arrives intact, and a closed stream is marked', async (stage) => {
   const node = await stage.node(durable());
   const bytes = Buffer.from('a世b');
   await expect(201, node, 'PUT', 's', bytes.subarray(0, 2));
@@ -145,7 +145,7 @@ scenario(
 );
 
 everywhere(
-  'a node that starts knows a stream whose beginning the log has dropped, as the others do',
+  'a starting node recovers a stream whose beginning the log has evicted',
   async (_stage, [a, b], { storage }) => {
     const end = offsetOf(await expect(201, a, 'PUT', 's', 'old'));
     const body = `{"channel":"flood","data":"${'x'.repeat(1000)}"}\n`.repeat(200);
@@ -166,7 +166,7 @@ everywhere(
   { where: { hasServer: true }, retain: '4MiB' },
 );
 
-scenario('each kind of line break begins a line of data, and a blank behind it stays', async (stage) => {
+scenario('each kind of line break starts a data line, and a following space is preserved', async (stage) => {
   const node = await stage.node(durable());
   await expect(201, node, 'PUT', 's', ' a\r\nb\r c\n\nd\r', closed);
   const { body } = await expect(200, node, 'GET', 's?offset=-1&live=sse');

@@ -35,7 +35,7 @@ function follow(url, live, signal) {
 }
 
 everywhere(
-  'nodes are killed under the official client: nothing is lost, nothing comes twice',
+  'the official client sees no loss or duplicate while nodes are killed',
   async (stage, nodes) => {
     const url = `http://127.0.0.1:${(await balancer(stage, nodes)).port}/v1/stream/s`;
     const over = new AbortController();
@@ -83,33 +83,37 @@ everywhere(
   { where: { persistent: true }, skip: noNginx, seconds: 90 },
 );
 
-everywhere('many append to one stream: each append once, one order, and all get their turn', async (stage, nodes) => {
-  await expect(201, nodes[0], 'PUT', 's');
-  const readers = [];
-  for (const node of nodes) readers.push(await stage.subscribe(node, '/v1/stream/s?offset=-1&live=sse', { raw: true }));
-  const taken = [];
-  const counts = Array(18).fill(0);
-  await Promise.all(
-    counts.map(async (_, writer) => {
-      while (taken.length < 360) {
-        const body = `${writer}.${(counts[writer] += 1)} `;
-        taken.push([offsetOf(await expect(204, nodes[writer % 3], 'POST', 's', body)), body]);
-      }
-    }),
-  );
-  assert.ok(Math.min(...counts) >= 4, `appends of each writer, of 20 on average: ${counts}`);
-  const expected = taken.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, body]) => body);
-  for (const node of nodes) assert.equal(await contentOf(node, 's'), expected.join(''));
-  for (const reader of readers) {
-    const datas = () => reader.events.filter(({ event }) => event === 'data').map(({ data }) => data);
-    await until('a reader has all', () => datas().length >= expected.length);
-    assert.deepEqual(datas(), expected);
-  }
-});
+everywhere(
+  'concurrent appends to one stream are stored once and in one order, and no writer starves',
+  async (stage, nodes) => {
+    await expect(201, nodes[0], 'PUT', 's');
+    const readers = [];
+    for (const node of nodes)
+      readers.push(await stage.subscribe(node, '/v1/stream/s?offset=-1&live=sse', { raw: true }));
+    const taken = [];
+    const counts = Array(18).fill(0);
+    await Promise.all(
+      counts.map(async (_, writer) => {
+        while (taken.length < 360) {
+          const body = `${writer}.${(counts[writer] += 1)} `;
+          taken.push([offsetOf(await expect(204, nodes[writer % 3], 'POST', 's', body)), body]);
+        }
+      }),
+    );
+    assert.ok(Math.min(...counts) >= 4, `appends of each writer, of 20 on average: ${counts}`);
+    const expected = taken.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, body]) => body);
+    for (const node of nodes) assert.equal(await contentOf(node, 's'), expected.join(''));
+    for (const reader of readers) {
+      const datas = () => reader.events.filter(({ event }) => event === 'data').map(({ data }) => data);
+      await until('a reader has all', () => datas().length >= expected.length);
+      assert.deepEqual(datas(), expected);
+    }
+  },
+);
 
 const statuses = (answers) => answers.map(({ status }) => status).sort();
 
-everywhere('of those who create or delete a stream at once, one does', async (stage, nodes) => {
+everywhere('only one of several concurrent creations or deletions takes effect', async (stage, nodes) => {
   const all = (method, body) => Promise.all([...nodes, ...nodes].map((node, i) => ask(node, method, 's', body?.(i))));
   for (const round of range(1, 12)) {
     const made = await all('PUT', (i) => `${round}.${i}`);
@@ -120,7 +124,7 @@ everywhere('of those who create or delete a stream at once, one does', async (st
   }
 });
 
-everywhere('a stream is made, written and deleted on all nodes at once, and they agree', async (stage, nodes) => {
+everywhere('a stream is created, written and deleted on all nodes at once, and they agree', async (stage, nodes) => {
   for (const round of range(1, 25)) {
     const [a, b, c] = [0, 1, 2].map((i) => nodes[(round + i) % 3]);
     await ask(a, 'PUT', 's', 'old');
@@ -138,17 +142,20 @@ everywhere('a stream is made, written and deleted on all nodes at once, and they
   }
 });
 
-everywhere('a fork that is made while its source is deleted is whole, or is refused', async (stage, [a, b, c]) => {
-  for (const round of range(1, 20)) {
-    await expect(201, a, 'PUT', `s${round}`, 'source');
-    const [fork] = await Promise.all([
-      ask(b, 'PUT', `f${round}`, '+', forkOf(`s${round}`)),
-      pause(round % 10).then(() => expect(204, c, 'DELETE', `s${round}`)),
-    ]);
-    if (fork.status === 201) assert.equal(await contentOf(a, `f${round}`), 'source+');
-    else await expect(404, a, 'GET', `f${round}`);
-  }
-});
+everywhere(
+  'a fork that is created while its source is deleted is complete, or is rejected',
+  async (stage, [a, b, c]) => {
+    for (const round of range(1, 20)) {
+      await expect(201, a, 'PUT', `s${round}`, 'source');
+      const [fork] = await Promise.all([
+        ask(b, 'PUT', `f${round}`, '+', forkOf(`s${round}`)),
+        pause(round % 10).then(() => expect(204, c, 'DELETE', `s${round}`)),
+      ]);
+      if (fork.status === 201) assert.equal(await contentOf(a, `f${round}`), 'source+');
+      else await expect(404, a, 'GET', `f${round}`);
+    }
+  },
+);
 
 everywhere(
   'reads on one node keep a stream with a TTL alive on all',
@@ -175,7 +182,7 @@ for (const transport of selectTransports({ hasServer: true })) {
   const { skip } = transport;
 
   scenario(
-    `${transport.name}: a node that lags answers with all that was stored before`,
+    `${transport.name}: a lagging node returns all data that was stored before the request`,
     async (stage) => {
       const { near, far, way } = await nearAndFar(stage, transport);
       for (const [name, others] of [
@@ -195,7 +202,7 @@ for (const transport of selectTransports({ hasServer: true })) {
   );
 
   scenario(
-    `${transport.name}: a node that is far from a busy log answers reads`,
+    `${transport.name}: a node with high latency to a busy log serves reads`,
     async (stage) => {
       const { near, far, way } = await nearAndFar(stage, transport);
       await expect(201, near, 'PUT', 's');
@@ -223,7 +230,7 @@ for (const transport of selectTransports({ hasServer: true })) {
   );
 
   scenario(
-    `${transport.name}: a node that is far from the log gets its turn at a busy stream`,
+    `${transport.name}: a node with high latency to the log can append to a busy stream`,
     async (stage) => {
       const { near, far, way } = await nearAndFar(stage, transport);
       await expect(201, near, 'PUT', 's');

@@ -78,7 +78,7 @@ scenario('curl creates, appends, reads, follows and closes, and an EventSource g
   ]);
 });
 
-scenario('a stream outlives its node on the disk, and not in memory', async (stage) => {
+scenario('a stream survives a restart on disk, but not in memory', async (stage) => {
   const afterCrash = async (flags) => {
     const node = await start(stage, flags);
     await type(node, '# create');
@@ -92,7 +92,7 @@ scenario('a stream outlives its node on the disk, and not in memory', async (sta
 
 for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
   scenario(
-    `with ${transport.name} a node serves the stream that another one has made`,
+    `with ${transport.name} a node serves the stream that another one has created`,
     async (stage) => {
       const { port } = (await transport.startStorage(stage)).server;
       const flags = code(`--transport ${transport.plugin}`).replace(/:\d+/, `:${port}`);
@@ -149,14 +149,14 @@ for await (const chunk of await ${code('createDurableChatTransport(')}.sendMessa
 const tries = [fetch(readUrl.split('?')[0]), ...['PUT', 'DELETE'].map((method) => fetch(readUrl, { method }))];
 console.log((await Promise.all(tries)).map(({ status }) => status).join());`;
 
-scenario('the transport of the AI SDK gets an answer live, by a token that can only read it', async (stage) => {
+scenario('the AI SDK transport streams an LLM response with a read-only token', async (stage) => {
   const node = await start(stage, `--auth jwt --jwt.secret ${secret}`);
   node.desk.env.JWT_SECRET = secret;
   const files = { 'app.js': app, 'route.js': code('toDurableStreamResponse', node), 'main.mjs': chat };
   assert.equal(await script(node, files), 'Hel\nlo\n401,403,403\n');
 });
 
-scenario('a node warns of its limit, and takes a TTL up to the age that the page names', async (stage) => {
+scenario('a node warns about its retention, and accepts a TTL up to the documented age', async (stage) => {
   const disk = code('--transport disk');
   const ages = [
     ['', 7],
@@ -173,17 +173,20 @@ scenario('a node warns of its limit, and takes a TTL up to the age that the page
   );
 });
 
-scenario('a stream that has lost its beginning is 410, and a gap and the rest for an EventSource', async (stage) => {
-  const node = await start(stage, `--${code('grow.max_bytes')} 64KiB`);
-  const headers = { 'content-type': 'text/plain' };
-  await create(node, 'chat/42', headers);
-  for (const letter of 'abc') await call(node, 'POST', '/v1/stream/chat/42', { headers, body: letter.repeat(40000) });
-  await type(node, 'Stream-Closed');
-  assert.equal((await read(node)).status, 410);
-  assert.match((await call(node, 'GET', '/subscribe/chat/42')).body, /event: gap\n[^]*data: c{40000}\n/);
-});
+scenario(
+  'a stream with an evicted beginning returns 410, and an EventSource receives a gap and the rest',
+  async (stage) => {
+    const node = await start(stage, `--${code('grow.max_bytes')} 64KiB`);
+    const headers = { 'content-type': 'text/plain' };
+    await create(node, 'chat/42', headers);
+    for (const letter of 'abc') await call(node, 'POST', '/v1/stream/chat/42', { headers, body: letter.repeat(40000) });
+    await type(node, 'Stream-Closed');
+    assert.equal((await read(node)).status, 410);
+    assert.match((await call(node, 'GET', '/subscribe/chat/42')).body, /event: gap\n[^]*data: c{40000}\n/);
+  },
+);
 
-scenario('subscriptions, the name of a channel, and a second node of the relay are refused', async (stage) => {
+scenario('subscriptions, the name of a channel, and a second node of the relay are rejected', async (stage) => {
   const node = await start(stage);
   assert.equal((await create(node, '__ds/subscriptions/a')).status, 404);
   const publish = async (channel) => (await call(node, 'POST', `/publish/${channel}`, { body: 'one' })).status;
@@ -192,7 +195,7 @@ scenario('subscriptions, the name of a channel, and a second node of the relay a
   await assert.rejects(start(stage, `--discovery hosts --hosts.peers 127.0.0.1:${node.port}`), /nats or redis/);
 });
 
-scenario('a page of another origin is let in only by the flags for CORS', async (stage) => {
+scenario('a page on another origin needs the CORS flags', async (stage) => {
   const origin = code('--http.cors.origins').split(' ').at(-1);
   const answerOf = async (flags) => {
     const { status, headers } = await create(await start(stage, flags), 'a', { origin });

@@ -6,7 +6,7 @@ import { call } from '../../harness/http.mjs';
 import { scenario } from '../../harness/stage.mjs';
 
 scenario(
-  'of writers with the same version one wins, and a reader that waits gets its text',
+  'one of several writers with the same version wins, and a waiting reader receives its text',
   async (stage) => {
     await ctest('example_channels');
     const path = join(build, 'example-channels/build/plugins');

@@ -6,7 +6,7 @@ import { assertProblem, call, text } from '../../harness/http.mjs';
 import { scenario } from '../../harness/stage.mjs';
 
 scenario(
-  'a webhook is an event of its channel, and a name that is none is refused',
+  'a webhook is published to its channel, and an invalid name is rejected',
   async (stage) => {
     await ctest('example_protocol');
     const path = join(build, 'example-protocol/build/plugins');

@@ -31,25 +31,28 @@ scenario('an update of several topics reaches each subscriber once, on every nod
   assert.equal(readers[0].events[0].id, id);
 });
 
-scenario('a private update reaches those with a right on one of its topics, live and from history', async (stage) => {
-  const nodes = await stage.pair(hubConfig());
-  const friend = legacyToken([], ['u/1']);
-  const readers = (token) => Promise.all(nodes.map((node) => listen(stage, node, ['a'], { token })));
-  // Inside the node the text of this right stands for every topic.
-  const strangers = [...(await readers()), ...(await readers(legacyToken([], ['\u0001'])))];
-  const friends = await readers(friend);
-  await update(nodes[0], ['a', 'u/1'], 'for 1', secretly);
-  await update(nodes[0], ['a'], 'for nobody', secretly);
-  await update(nodes[0], ['a', 'u/{id}'], 'by its name alone', secretly);
-  await update(nodes[0], ['a'], 'public');
-  for (const stranger of strangers) assert.deepEqual(await stranger.take(1), ['public']);
-  for (const one of friends) assert.deepEqual(await one.take(2), ['for 1', 'public']);
-  for (const node of nodes) {
-    const query = 'match=a&last_event_id=earliest';
-    assert.deepEqual(await (await listen(stage, node, query)).take(1), ['public']);
-    assert.deepEqual(await (await listen(stage, node, query, { token: friend })).take(2), ['for 1', 'public']);
-  }
-});
+scenario(
+  'a private update reaches subscribers with permission on one of its topics, live and from history',
+  async (stage) => {
+    const nodes = await stage.pair(hubConfig());
+    const friend = legacyToken([], ['u/1']);
+    const readers = (token) => Promise.all(nodes.map((node) => listen(stage, node, ['a'], { token })));
+    // Inside the node the text of this right stands for every topic.
+    const strangers = [...(await readers()), ...(await readers(legacyToken([], ['\u0001'])))];
+    const friends = await readers(friend);
+    await update(nodes[0], ['a', 'u/1'], 'for 1', secretly);
+    await update(nodes[0], ['a'], 'for nobody', secretly);
+    await update(nodes[0], ['a', 'u/{id}'], 'by its name alone', secretly);
+    await update(nodes[0], ['a'], 'public');
+    for (const stranger of strangers) assert.deepEqual(await stranger.take(1), ['public']);
+    for (const one of friends) assert.deepEqual(await one.take(2), ['for 1', 'public']);
+    for (const node of nodes) {
+      const query = 'match=a&last_event_id=earliest';
+      assert.deepEqual(await (await listen(stage, node, query)).take(1), ['public']);
+      assert.deepEqual(await (await listen(stage, node, query, { token: friend })).take(2), ['for 1', 'public']);
+    }
+  },
+);
 
 /** Tokens that grant nothing, as a page with public channels alone has one. */
 const visitors = {
@@ -75,7 +78,7 @@ for (const anonymous of [true, false]) {
   });
 }
 
-scenario('a token with rights of our own reads as they say, and what everybody reads', async (stage) => {
+scenario('a token with native permissions can read its channels and the public ones', async (stage) => {
   const token = signed({ sse: { subscribe: ['a'] } });
   for (const [anonymous, status] of [
     [false, 403],
@@ -105,25 +108,28 @@ scenario('a URL pattern selects topics, in subscriptions and in tokens, also rel
   assert.match(refused.body, /publish.*"\/books\/x"\n$/);
 });
 
-scenario('a subscription may be a URI Template, and those that cannot be read spoil no token', async (stage) => {
-  const node = await stage.node(hubConfig());
-  const books = 'https://example.com/books';
-  const sample = ['{$what}', `{${'x'.repeat(3000)}}`, `${books}/{id}`];
-  const reader = await listen(stage, node, `topic=${encodeURIComponent(`${books}/{id}`)}`, {
-    token: legacyToken(['*'], sample),
-  });
-  await update(node, [`${books}/1`], 'private', secretly);
-  await update(node, [`${books}/1/pages`], 'another', secretly);
-  await update(node, [`${books}/2`], 'public', [], legacyToken([...sample, '*'], []));
-  assert.deepEqual(await reader.take(2), ['private', 'public']);
-  const unknown = await call(node, 'GET', `/.well-known/mercure?topic=${encodeURIComponent('{$what}')}`);
-  assert.equal(unknown.status, 400);
-  const named = node.log.match(/.*mercure-pattern-unread.*/g);
-  assert.equal(named.length, 2, 'each is named once');
-  assert.match(named[0], /\{\$what\}.*\{id\}/);
-});
+scenario(
+  'a subscription may be a URI Template, and a malformed template does not invalidate a token',
+  async (stage) => {
+    const node = await stage.node(hubConfig());
+    const books = 'https://example.com/books';
+    const sample = ['{$what}', `{${'x'.repeat(3000)}}`, `${books}/{id}`];
+    const reader = await listen(stage, node, `topic=${encodeURIComponent(`${books}/{id}`)}`, {
+      token: legacyToken(['*'], sample),
+    });
+    await update(node, [`${books}/1`], 'private', secretly);
+    await update(node, [`${books}/1/pages`], 'another', secretly);
+    await update(node, [`${books}/2`], 'public', [], legacyToken([...sample, '*'], []));
+    assert.deepEqual(await reader.take(2), ['private', 'public']);
+    const unknown = await call(node, 'GET', `/.well-known/mercure?topic=${encodeURIComponent('{$what}')}`);
+    assert.equal(unknown.status, 400);
+    const named = node.log.match(/.*mercure-pattern-unread.*/g);
+    assert.equal(named.length, 2, 'each is named once');
+    assert.match(named[0], /\{\$what\}.*\{id\}/);
+  },
+);
 
-scenario('private updates reach those whose token names them by a URI Template of any form', async (stage) => {
+scenario('private updates reach subscribers whose token matches them with any form of URI Template', async (stage) => {
   const node = await stage.node(hubConfig());
   const book = 'https://example.com/books/1';
   const rows = [
@@ -144,7 +150,7 @@ scenario('private updates reach those whose token names them by a URI Template o
   }
 });
 
-scenario('a pattern of a token that is too long leaves the others their rights', async (stage) => {
+scenario('an oversized pattern in a token does not affect its other permissions', async (stage) => {
   const node = await stage.node(hubConfig());
   const topics = [{ match: `/${'x'.repeat(3000)}/:id`, match_type: 'urlpattern' }, { match: 'a' }];
   const reader = await listen(stage, node, ['a'], { token: accessToken(node, { subscribe: topics }) });
@@ -152,25 +158,28 @@ scenario('a pattern of a token that is too long leaves the others their rights',
   assert.deepEqual(await reader.take(1), ['private']);
 });
 
-scenario('a public key in the place of a secret is refused at start', async (stage) => {
+scenario('a public key in the place of a secret is rejected at startup', async (stage) => {
   const jwt = { publisher_secret: '-----BEGIN PUBLIC KEY-----\nMFkw\n-----END PUBLIC KEY-----' };
   const node = stage.prepare(hubConfig({ jwt }));
   await assert.rejects(node.start(), /jwt\.publisher_secret: expected a shared secret, .* jwt\.key/);
 });
 
-scenario('a client that resumes with a smaller token does not get what the larger one allowed', async (stage) => {
-  const node = await stage.node(hubConfig());
-  const first = await update(node, ['a'], '1');
-  await update(node, ['a', 'u/1'], 'private', secretly);
-  await update(node, ['a'], '2');
-  const larger = await listen(stage, node, ['a'], { lastEventId: first, token: legacyToken([], ['u/1']) });
-  assert.deepEqual(await larger.take(2), ['private', '2']);
-  const smaller = await listen(stage, node, ['a'], { lastEventId: first, token: legacyToken([], ['u/2']) });
-  assert.deepEqual(await smaller.take(1), ['2']);
-  assert.equal(smaller.headers['mercure-last-event-id'], first);
-});
+scenario(
+  'a client that resumes with fewer permissions does not receive updates that it may no longer read',
+  async (stage) => {
+    const node = await stage.node(hubConfig());
+    const first = await update(node, ['a'], '1');
+    await update(node, ['a', 'u/1'], 'private', secretly);
+    await update(node, ['a'], '2');
+    const larger = await listen(stage, node, ['a'], { lastEventId: first, token: legacyToken([], ['u/1']) });
+    assert.deepEqual(await larger.take(2), ['private', '2']);
+    const smaller = await listen(stage, node, ['a'], { lastEventId: first, token: legacyToken([], ['u/2']) });
+    assert.deepEqual(await smaller.take(1), ['2']);
+    assert.equal(smaller.headers['mercure-last-event-id'], first);
+  },
+);
 
-scenario('our own routes show private updates only to those whose credentials give them the channel', async (stage) => {
+scenario('native routes deliver private updates only with credentials for their channel', async (stage) => {
   const rights = { sse: { subscribe: ['a'] }, sub: '7' };
   const config = hubConfig({ auth: ['jwt', 'open'], open: { subscribe: ['news'] } });
   const node = await stage.node({ ...config, jwt: { ...config.jwt, claim: 'sse' } });
@@ -185,7 +194,7 @@ scenario('our own routes show private updates only to those whose credentials gi
   assert.deepEqual(await both.take(2), ['1', '3']);
 });
 
-scenario('where everybody may read everything, nobody gets private updates by our own routes', async (stage) => {
+scenario('with open access, native routes deliver no private updates', async (stage) => {
   const node = await stage.node({ ...hubConfig(), auth: ['jwt', 'open'], open: { subscribe: ['*'] } });
   const reader = await stage.subscribe(node, '/subscribe/a?last_event_id=earliest');
   await update(node, ['a'], 'private', secretly);
@@ -196,7 +205,7 @@ scenario('where everybody may read everything, nobody gets private updates by ou
 });
 
 released(
-  'a node without this plugin tells a gap in place of private and joint updates',
+  'a node without this plugin sends a gap in place of private and multi-topic updates',
   async (stage, old) => {
     const ports = [await freePort(), await freePort()];
     const peers = ports.map((port) => `127.0.0.1:${port}`);
@@ -222,7 +231,7 @@ released(
   { only: (release) => !release.has('protocol-mercure') },
 );
 
-scenario('ids: the publisher’s own or the hub’s, each of which a client resumes by', async (stage) => {
+scenario("a client can resume from a publisher's ID or from the hub's", async (stage) => {
   const nodes = await stage.pair(hubConfig({ publish: { wait: 'peers' } }));
   const own = await update(nodes[0], ['a'], '1', [
     ['id', 'urn:uuid:1'],
@@ -263,7 +272,7 @@ scenario('a stream has events and comments, and nothing else', async (stage) => 
   );
 });
 
-scenario('a subscriber of * reads every topic, also after it was away, and none that was deleted', async (stage) => {
+scenario('a subscriber of * receives every topic except deleted ones, also when it resumes', async (stage) => {
   const nodes = await stage.pair(hubConfig());
   const id = await update(nodes[0], ['a'], '1');
   await update(nodes[0], ['b'], '2');
@@ -305,7 +314,7 @@ onEachTransport(
   { where: { persistent: true }, allFormats: true, size: 2, config: hubConfig({ history: { max_events: 5 } }) },
 );
 
-scenario('a publish by our own route reaches a topic of the same name, and the other way round', async (stage) => {
+scenario('a publish on a native route reaches a topic of the same name, and the other way round', async (stage) => {
   const topic = 'https://example.com/books/1';
   const config = hubConfig();
   const node = await stage.node({ ...config, auth: ['jwt', 'open'], open: { publish: ['*'], subscribe: ['*'] } });
@@ -317,7 +326,7 @@ scenario('a publish by our own route reaches a topic of the same name, and the o
   assert.deepEqual(await ours.take(2), ['1', '2']);
 });
 
-scenario('a refusal names the metadata at the public URL, and they tell of subscriptions', async (stage) => {
+scenario('a rejection links to the metadata at the public URL, which advertises subscriptions', async (stage) => {
   const origin = 'https://events.example.org';
   const path = '/.well-known/oauth-protected-resource/.well-known/mercure';
   const mercure = { audience: [`${origin}/.well-known/mercure`], subscriptions: true };

@@ -13,7 +13,7 @@ const token = legacyToken(['*'], ['https://example.com/users/{id}']);
 const topics = ['https://example.com/books/1', 'https://example.com/users/7'];
 const query = `?${new URLSearchParams(topics.map((topic) => ['topic', topic]))}`;
 
-scenario('Symfony publishes and reads: each update once, private ones by right', async (stage) => {
+scenario('Symfony publishes and reads: each update once, private ones only with permission', async (stage) => {
   const [a, b] = await stage.pair(hubConfig({ mercure: { anonymous: false } }));
   const events = listenBySymfony(stage, urlOf(b, query), token);
   await until('the subscriber is there', async () => (await b.status()).totals.subscribers === 1);
@@ -43,7 +43,7 @@ const clients = {
 };
 
 for (const [name, open] of Object.entries(clients)) {
-  scenario(`${name} resumes on another node of the hub, by ids of publishers and of the hub`, async (stage) => {
+  scenario(`${name} resumes on another node of the hub, from IDs of publishers and of the hub`, async (stage) => {
     const nodes = await stage.pair(hubConfig());
     const proxy = await Proxy.to(nodes[0]);
     stage.defer(() => proxy.close());

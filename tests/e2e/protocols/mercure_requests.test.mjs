@@ -35,15 +35,19 @@ const config = hubConfig({
   mercure: { subscriptions: true },
 });
 
-scenario('a node answers as Mercure does', async (stage) => compare(await stage.node(config), 'ours'));
+scenario('a node responds as Mercure does', async (stage) => compare(await stage.node(config), 'ours'));
 
-scenario('a balancer before a cluster answers as one hub', async (stage) => {
+scenario('a cluster behind a load balancer responds like one hub', async (stage) => {
   const nodes = await hubNodes(stage, 3, config);
   await compare({ port: await balancer(stage, () => nodes) }, 'ours');
 });
 
 const theirs = process.env.SSE_MERCURE_URL && new URL(process.env.SSE_MERCURE_URL);
 
-scenario('Mercure itself gives the answers that are named as its own', () => compare({ port: theirs.port }, 'theirs'), {
-  skip: !theirs && 'SSE_MERCURE_URL is not set',
-});
+scenario(
+  'Mercure itself returns the responses that these tests attribute to it',
+  () => compare({ port: theirs.port }, 'theirs'),
+  {
+    skip: !theirs && 'SSE_MERCURE_URL is not set',
+  },
+);

@@ -55,7 +55,7 @@ scenario('every matcher is checked, also beside *', async (stage) => {
   assert.equal(await status('x'.repeat(257)), 400);
 });
 
-scenario('private updates tell of subscriptions, with the payload of the token', async (stage) => {
+scenario('private updates announce subscriptions, with the payload of the token', async (stage) => {
   const nodes = await hubNodes(stage, 2, config);
   const watching = query({ match_urlpattern: pattern });
   const watcher = await listen(stage, nodes[1], watching, { token: accessToken(nodes[1], { subscribe: watched }) });
@@ -77,7 +77,7 @@ scenario('private updates tell of subscriptions, with the payload of the token',
   assert.deepEqual(stranger.datas, []);
 });
 
-scenario('who is in a room with a long name is listed and told, to those with a right on that room', async (stage) => {
+scenario('members of a room with a long name are listed and announced to authorized subscribers', async (stage) => {
   const nodes = await hubNodes(stage, 2, config);
   const about = (topic) => `${base}/:match_type/${encodeURIComponent(topic)}{/:subscriber}?`;
   const long = [1, 2].map((i) => `https://example.com/${'комната-'.repeat(13)}${i}`);
@@ -123,7 +123,7 @@ scenario('who is in a room with a long name is listed and told, to those with a 
 });
 
 released(
-  'a room with a long name comes between no nodes of two versions',
+  'a room with a long name works in a cluster with two versions',
   async (stage, old) => {
     const [now, before] = await hubNodes(stage, 2, config, old.options);
     const topic = `https://example.com/${'комната-'.repeat(13)}`;
@@ -149,7 +149,7 @@ released(
   { only: (release) => release.has('protocol-mercure') },
 );
 
-scenario('a payload as long as a token can hold is told', async (stage) => {
+scenario('the longest payload that a token can hold is reported', async (stage) => {
   const node = await stage.node(config);
   const payload = { name: 'x'.repeat(5000) };
   await listen(stage, node, 'topic=room', { token: signed({ mercure: { subscribe: [], payload } }) });
@@ -157,7 +157,7 @@ scenario('a payload as long as a token can hold is told', async (stage) => {
   assert.deepEqual(subscription.payload, payload);
 });
 
-scenario('who subscribes finds itself in the list, whichever node answers', async (stage) => {
+scenario('a subscriber finds itself in the list on every node', async (stage) => {
   const nodes = await hubNodes(stage, 3, config);
   for (let i = 0; i < 60; i += 1) {
     const topic = `${room}/${i}`;
@@ -176,7 +176,7 @@ const told = async (watcher, count) => {
 };
 
 scenario(
-  'a member that comes back at once is never gone: on a move, a new token or a restart of its node',
+  'a member that reconnects at once never leaves, after a move, a new token or a node restart',
   async (stage) => {
     const nodes = await hubNodes(stage, 3, config);
     const watcher = await listen(stage, nodes[0], query({ match_urlpattern: pattern }), {

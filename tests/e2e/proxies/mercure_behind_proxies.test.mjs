@@ -17,7 +17,7 @@ const rows = {
 
 for (const name of ['nginx', 'haproxy']) {
   scenario(
-    `behind ${name}, a hub takes tokens for its https URL, which it knows by the proxy or by mercure.audience`,
+    `behind ${name}, a hub accepts tokens for its https URL, known from the proxy or mercure.audience`,
     async (stage) => {
       for (const [by, [config, status]] of Object.entries(rows)) {
         const front = await documented(stage, name, [await stage.node(hubConfig(config))]);

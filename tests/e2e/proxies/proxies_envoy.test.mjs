@@ -11,7 +11,7 @@ const skip = missingOf('envoy');
 proxyCases('envoy', { skip, reloads: false });
 
 scenario(
-  'Envoy without max_retries refuses clients that come back after a crash',
+  'Envoy without max_retries rejects clients that reconnect after a crash',
   async (stage) => {
     const nodes = await stage.pair({ limits: { connections: 1000 } });
     const front = await documented(stage, 'envoy', nodes, [[', max_retries: 50000', '']]);

@@ -11,7 +11,7 @@ const skip = missingOf('traefik');
 proxyCases('traefik', { skip, reloads: false, idles: false, connection: 'close' });
 
 scenario(
-  'Traefik with writeTimeout ends streams, whatever comes on them',
+  'Traefik with writeTimeout ends streams, even active ones',
   async (stage) => {
     const node = await stage.node({ stream: { heartbeat: '1s' } });
     const behind = async (changes) => {

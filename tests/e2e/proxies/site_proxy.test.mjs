@@ -61,7 +61,7 @@ for (const name of ['chromium', 'firefox'].filter(usesBrowser)) {
   );
 }
 
-scenario('a password that no plugin asked for hides neither tokens nor what strangers may', async (stage) => {
+scenario('Basic credentials that no plugin uses affect neither tokens nor anonymous access', async (stage) => {
   const key = await newToken({ subscribe: '*', publish: '*' });
   const config = { token: { file: new TokenFile(stage, key).path } };
   const closed = await stage.node({ ...config, auth: ['token'] });
@@ -83,7 +83,7 @@ scenario('a password that no plugin asked for hides neither tokens nor what stra
   }
 });
 
-scenario("a browser that adds a password by itself lets no other page take its user's stream", async (stage) => {
+scenario("automatic Basic credentials do not let another origin take over a user's stream", async (stage) => {
   const key = await newToken({ name: 'boss', subscribe: '*' });
   const node = await stage.node({ auth: ['token'], token: { file: new TokenFile(stage, key).path } });
   const path = '/channel/news/client/boss';
@@ -97,7 +97,7 @@ scenario("a browser that adds a password by itself lets no other page take its u
   assert.equal(own.ended, false);
 });
 
-scenario('a refusal names a realm, and says whether a token was there', async (stage) => {
+scenario('a rejection names a realm, and says whether a token was sent', async (stage) => {
   const key = await newToken({ publish: 'c' });
   const node = await stage.node({ auth: ['token'], token: { file: new TokenFile(stage, key).path } });
   const challenge = async (path, headers) => {

@@ -12,7 +12,7 @@ const writerState = async (node) =>
   (await call(node, 'HEAD', '/publish/c', { headers: key() })).headers['writer-state'];
 
 onEachTransport(
-  'a writer ends its run as lost at once and for good, with a text',
+  'a writer can end its run as lost immediately and permanently, with a detail',
   async (stage, [a, b, c], { transport }) => {
     const writer = new Put(stage, a, '/publish/c?writer_timeout=1h', key()).write('one');
     await has(b, 'c', 3);
@@ -47,7 +47,7 @@ onEachTransport(
   },
 );
 
-scenario('stops that wait count as writers of their user', async (stage) => {
+scenario("pending stops count toward their user's writer limit", async (stage) => {
   const node = await tenantNode(stage, { limits: { writers_per_identity: 2 } });
   const statusOf = async (channel, headers) =>
     (await call(node, 'POST', `/publish/${channel}?end=stopped&run=r`, { headers })).status;
@@ -58,7 +58,7 @@ scenario('stops that wait count as writers of their user', async (stage) => {
   for (const n of [1, 2]) assert.equal(await statusOf(`ann/${n}`, ann), 202, 'the place is free again');
 });
 
-scenario("an event stream with a model's error, or with JSON that breaks off, is refused", async (stage) => {
+scenario("an event stream with a model's error, or with truncated JSON, is rejected", async (stage) => {
   const node = await stage.node();
   const write = (tail) =>
     put(node, '/publish/c?new=true', `data: 1\n\n${tail}`, { 'content-type': 'text/event-stream' });
@@ -87,23 +87,26 @@ scenario("an event stream with a model's error, or with JSON that breaks off, is
   }
 });
 
-scenario('a stream with growing=true that ends before its run says so, except to an EventSource', async (stage) => {
-  const node = await stage.node({ limits: { clients_per_channel: 3 } });
-  new Put(stage, node, '/publish/c').write('one');
-  await has(node, 'c', 3);
-  const open = (query, headers) =>
-    stage.subscribe(node, `/subscribe/c?${query}`, { raw: true, headers: { 'user-agent': 'app', ...headers } });
-  const readers = [
-    await open('growing=true'),
-    await open('growing=true', { pragma: 'no-cache' }),
-    await open(''),
-    await open('growing=true'),
-  ];
-  await node.stop();
-  for (const reader of readers) await reader.end();
-  const names = readers.map(({ events }) => events.map(({ event, data }) => event ?? data).join());
-  assert.deepEqual(names, ['one,interrupted', 'one', 'one', 'interrupted']);
-});
+scenario(
+  'a stream with growing=true that ends before its run sends `interrupted`, except to an EventSource',
+  async (stage) => {
+    const node = await stage.node({ limits: { clients_per_channel: 3 } });
+    new Put(stage, node, '/publish/c').write('one');
+    await has(node, 'c', 3);
+    const open = (query, headers) =>
+      stage.subscribe(node, `/subscribe/c?${query}`, { raw: true, headers: { 'user-agent': 'app', ...headers } });
+    const readers = [
+      await open('growing=true'),
+      await open('growing=true', { pragma: 'no-cache' }),
+      await open(''),
+      await open('growing=true'),
+    ];
+    await node.stop();
+    for (const reader of readers) await reader.end();
+    const names = readers.map(({ events }) => events.map(({ event, data }) => event ?? data).join());
+    assert.deepEqual(names, ['one,interrupted', 'one', 'one', 'interrupted']);
+  },
+);
 
 const commands = [
   ["-- sh -c 'printf one'", 0, 'one[done]'],

@@ -23,7 +23,7 @@ async function assertEach(readers, expected) {
   }
 }
 
-onEachTransport('a writer moves with its key: nothing twice, nothing missing', async (stage, nodes) => {
+onEachTransport('a writer changes nodes with its key, without loss or duplicates', async (stage, nodes) => {
   const [a, b, c] = nodes;
   const readers = await readersAt(stage, nodes);
   const first = new Put(stage, a, '/publish/run', key()).write('one ');
@@ -79,7 +79,7 @@ onEachTransport('a stop at any node ends the writer, and one channel serves a wh
 });
 
 onEachTransport(
-  'a writer goes on after kill -9 of its node, or is told as lost',
+  'a writer continues after kill -9 of its node, or its run ends as lost',
   async (stage, [a, b, c], { transport }) => {
     new Put(stage, a, '/publish/run', key()).write('one ');
     new Put(stage, a, '/publish/left?writer_timeout=1s').write('x');
@@ -95,30 +95,27 @@ onEachTransport(
   },
 );
 
-onEachTransport('a POST from before the end may be repeated after it', async (stage, [node]) => {
+onEachTransport('a POST from before the end may be retried after it', async (stage, [node]) => {
   await put(node, '/publish/run?end=false', 'a');
   const id = await publish(node, '/publish/run', { data: 1 }, key());
   await stop(node, 'run');
   assert.equal(await publish(node, '/publish/run', { data: 1 }, key()), id);
 });
 
-onEachTransport(
-  'of writers that begin at the same time, all nodes show the same one',
-  async (stage, nodes, { transport }) => {
-    const writers = nodes.map((node, i) => new Put(stage, node, '/publish/run').write(`w${i}`));
-    await until('two are refused', () => writers.filter(({ answered }) => answered?.status === 409).length === 2);
-    const winner = writers.findIndex(({ answered }) => !answered);
-    assert.equal((await writers[winner].end()).status, 200);
-    for (const node of nodes) {
-      // A node of the relay that has shown another writer first tells a gap.
-      const events = (await late(stage, node)).filter((event, i) => transport.persistent || i > 0 || event !== 'gap');
-      assert.deepEqual(events, [`w${winner}`, '[done]']);
-    }
-  },
-);
+onEachTransport('all nodes choose the same one of several concurrent writers', async (stage, nodes, { transport }) => {
+  const writers = nodes.map((node, i) => new Put(stage, node, '/publish/run').write(`w${i}`));
+  await until('two are refused', () => writers.filter(({ answered }) => answered?.status === 409).length === 2);
+  const winner = writers.findIndex(({ answered }) => !answered);
+  assert.equal((await writers[winner].end()).status, 200);
+  for (const node of nodes) {
+    // A node of the relay that has shown another writer first tells a gap.
+    const events = (await late(stage, node)).filter((event, i) => transport.persistent || i > 0 || event !== 'gap');
+    assert.deepEqual(events, [`w${winner}`, '[done]']);
+  }
+});
 
 onEachTransport(
-  'a run that has left the memory is read from the log',
+  'a run that was evicted from memory is read from the log',
   async (stage, [a, b]) => {
     const body = Array.from({ length: 3000 }, (_, i) => `${i}\n`).join('');
     await put(a, '/publish/run', 'the run before');
@@ -130,7 +127,7 @@ onEachTransport(
 );
 
 scenario(
-  'disk: a node asks the log for channels that are older than what it read at its start',
+  'disk: a node queries the log for channels that are older than the events it loaded at startup',
   async (stage) => {
     const node = await diskNode(stage);
     const { id } = await put(node, '/publish/run', 'old');
@@ -159,7 +156,7 @@ scenario(
 );
 
 scenario(
-  'redis: a node that cannot ask the log for a channel lets its reader come back',
+  'redis: a reader is rejected temporarily if its channel cannot be read from the log',
   async (stage) => {
     const server = await redisServer(stage);
     const [node] = await redisNodes(stage, 1, { redis: { servers: [server.address] }, grow: { max_ended: 1 } });
@@ -174,7 +171,7 @@ scenario(
   { seconds: 60 },
 );
 
-scenario('redis: a log that stands still holds the writer back', async (stage) => {
+scenario('redis: a stalled log applies backpressure to the writer', async (stage) => {
   const server = await redisServer(stage);
   const [node] = await redisNodes(stage, 1, { redis: { servers: [server.address] } });
   const writer = new Put(stage, node, '/publish/run', ndjson).write('first\n');
@@ -186,7 +183,7 @@ scenario('redis: a log that stands still holds the writer back', async (stage) =
   assert.equal((await writer.end()).events, 5001);
 });
 
-scenario('a node that drains sends its writer on', async (stage) => {
+scenario('a draining node returns 503 to its writer, which resumes on another node', async (stage) => {
   const [a, b] = await stage.pair();
   const writer = new Put(stage, a, '/publish/run', key()).write('one ');
   await has(a, 'run', 4);
@@ -234,7 +231,7 @@ scenario('relay: a writer moves to the node that lags, and each node shows the t
   }
 });
 
-scenario('relay: a node that stood still takes no writer for lost', async (stage) => {
+scenario('relay: a node that was paused does not consider a writer lost', async (stage) => {
   const [a, b] = await stage.pair();
   const reader = await stage.subscribe(b, '/subscribe/run');
   const writer = new Put(stage, a, '/publish/run?writer_timeout=3s').write('one ');
@@ -247,7 +244,7 @@ scenario('relay: a node that stood still takes no writer for lost', async (stage
   await assertEach([reader], ['one ', 'two', '[done]']);
 });
 
-scenario('relay: a node that is cut off tells its readers `lost`, and ends the run for no others', async (stage) => {
+scenario('relay: a partitioned node ends a run as `lost` only for its own readers', async (stage) => {
   const {
     nodes: [a, b],
     ways,
@@ -289,13 +286,13 @@ const plain = [
 ];
 const hasLogs = (release) => release.has('transport-disk');
 
-released('relay: it shows every piece and a plain end', async (stage, release) => {
+released('relay: it shows every chunk and a plain end', async (stage, release) => {
   await assertPlain(stage, ...(await stage.pair({}, release.options)));
 });
 
 for (const transport of selectTransports({ hasServer: true, defaultFormat: true })) {
   released(
-    `${transport.name}: it shows every piece and a plain end`,
+    `${transport.name}: it shows every chunk and a plain end`,
     async (stage, release) => {
       const cluster = await startCluster(stage, transport, { size: 1 });
       await assertPlain(stage, cluster.nodes[0], await cluster.addNode({ process: release.options }));

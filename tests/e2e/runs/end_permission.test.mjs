@@ -39,13 +39,13 @@ async function assertOnlyStops(stage, node, { backend, page, refusal, reading })
   await other.reader.end();
 }
 
-scenario('an API key with the right end stops an answer and writes nothing', async (stage) => {
+scenario('an API key with the end permission can stop a run, but not write to it', async (stage) => {
   const [all, ends] = [await newToken({ publish: '*', subscribe: '*' }), await newToken({ end: 'run' })];
   const node = await stage.node({ auth: ['token'], token: { file: new TokenFile(stage, all, ends).path } });
   await assertOnlyStops(stage, node, { backend: bearer(all.token), page: bearer(ends.token), refusal: 403 });
 });
 
-scenario('a JSON Web Token with the right end stops an answer and writes nothing', async (stage) => {
+scenario('a JSON Web Token with the end permission can stop a run, but not write to it', async (stage) => {
   const config = { auth: ['jwt', 'open'], jwt: { publisher_secret: 'p'.repeat(32) }, open: { subscribe: ['*'] } };
   const node = await stage.node(config);
   const made = async (...flags) => bearer((await run(['token', 'jwt', ...flags, '-c', node.file])).stdout.trim());
@@ -53,14 +53,14 @@ scenario('a JSON Web Token with the right end stops an answer and writes nothing
   await assertOnlyStops(stage, node, { backend, page, refusal: 403, reading: {} });
 });
 
-scenario('by open.end everybody stops an answer and writes nothing', async (stage) => {
+scenario('with open.end, anyone can stop a run, but not write to it', async (stage) => {
   const all = await newToken({ publish: '*', subscribe: '*' });
   const token = { file: new TokenFile(stage, all).path };
   const node = await stage.node({ auth: ['token', 'open'], token, open: { end: ['run'] } });
   await assertOnlyStops(stage, node, { backend: bearer(all.token), page: {}, refusal: 401 });
 });
 
-scenario('a webhook is asked whether who ends may publish', async (stage) => {
+scenario('with an auth webhook, ending a run requires the publish permission', async (stage) => {
   const server = await WebhookServer.start(stage);
   server.answer = () => [200, { allow: true }];
   const node = await stage.node({ auth: ['webhook'], webhook: { url: server.url } });

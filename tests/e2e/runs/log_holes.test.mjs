@@ -115,7 +115,7 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
 }
 
 onEachTransport(
-  'a node reads behind a trim that no other has noticed yet',
+  'a node reads past a trim that no other node has noticed yet',
   async (stage, [near, far], { storage }) => {
     const live = await stage.subscribe(far, '/subscribe/run');
     const { put, write } = writerAt(stage, near);

@@ -14,7 +14,7 @@ const answer = (node, name) => put(node, `/publish/${name}`, line.repeat(280), n
 const warnings = async (node) => (await node.status()).warnings.map(({ id }) => id);
 
 onEachTransport(
-  'ten budgets of ended runs leave older events, and a run that grows, alone',
+  'ended runs of ten times the budget evict neither older events nor an open run',
   async (stage, nodes) => {
     await publish(nodes[0], '/publish/news', { data: 'old' });
     new Put(stage, nodes[0], '/publish/slow', ndjson).write(line);
@@ -34,34 +34,40 @@ onEachTransport(
   { config },
 );
 
-scenario('an ended run goes first also if a pattern has read it, and its readers are told a gap', async (stage) => {
-  const node = await stage.node(config);
-  await publish(node, '/publish/news', { data: 'old' });
-  const live = await stage.subscribe(node, '/subscribe?match=ann/*');
-  await answer(node, 'ann/1');
-  await pause(3100); // the time that live readers have
-  for (let i = 0; i < 12; i++) await answer(node, `bob/${i}`);
-  assert.equal(await kept(node, 'news'), 1);
-  assert.deepEqual(shown(await readAll(stage, node, '/subscribe/ann/1')), ['gap', '[done]']);
-  const resumed = await stage.subscribe(node, '/subscribe?match=ann/*', { lastEventId: live.events[0].id });
-  assert.equal((await resumed.next()).event, 'gap');
-});
+scenario(
+  'an ended run is evicted first even if a pattern has read it, and its readers receive a gap',
+  async (stage) => {
+    const node = await stage.node(config);
+    await publish(node, '/publish/news', { data: 'old' });
+    const live = await stage.subscribe(node, '/subscribe?match=ann/*');
+    await answer(node, 'ann/1');
+    await pause(3100); // the time that live readers have
+    for (let i = 0; i < 12; i++) await answer(node, `bob/${i}`);
+    assert.equal(await kept(node, 'news'), 1);
+    assert.deepEqual(shown(await readAll(stage, node, '/subscribe/ann/1')), ['gap', '[done]']);
+    const resumed = await stage.subscribe(node, '/subscribe?match=ann/*', { lastEventId: live.events[0].id });
+    assert.equal((await resumed.next()).event, 'gap');
+  },
+);
 
-scenario('while runs hold less than half, the oldest event goes; Durable Streams are no runs', async (stage) => {
-  const node = await stage.node({ ...config, protocol: ['durable'] });
-  await publish(node, '/publish/news', { data: 'old' });
-  await call(node, 'PUT', '/v1/stream/notes', { headers: text });
-  const append = () => call(node, 'POST', '/v1/stream/notes', { headers: text, body: 'x'.repeat(100_000) });
-  for (let i = 0; i < 8; i++) await append();
-  await pause(1100); // so that they have an age
-  for (let i = 0; i < 4; i++) await answer(node, `run-${i}`);
-  assert.deepEqual([await kept(node, 'news'), await kept(node, 'run-0')], [0, 281]);
-  await until('the age is told', async () => (await node.metric('sse_channel_budget_age_seconds')) >= 1);
-  assert.equal(await node.metric('sse_channel_runs_cut_total'), 0);
-});
+scenario(
+  'while runs use less than half, the oldest event is evicted; Durable Streams do not count as runs',
+  async (stage) => {
+    const node = await stage.node({ ...config, protocol: ['durable'] });
+    await publish(node, '/publish/news', { data: 'old' });
+    await call(node, 'PUT', '/v1/stream/notes', { headers: text });
+    const append = () => call(node, 'POST', '/v1/stream/notes', { headers: text, body: 'x'.repeat(100_000) });
+    for (let i = 0; i < 8; i++) await append();
+    await pause(1100); // so that they have an age
+    for (let i = 0; i < 4; i++) await answer(node, `run-${i}`);
+    assert.deepEqual([await kept(node, 'news'), await kept(node, 'run-0')], [0, 281]);
+    await until('the age is told', async () => (await node.metric('sse_channel_budget_age_seconds')) >= 1);
+    assert.equal(await node.metric('sse_channel_runs_cut_total'), 0);
+  },
+);
 
 onEachTransport(
-  'a run that is cut while it grows is a warning, unless a log has it',
+  'evicting a part of an open run causes a warning, unless a log has it',
   async (stage, [node], { transport }) => {
     await put(node, '/publish/run?end=false', line.repeat(4000), ndjson);
     await until('it is counted', async () => (await node.metric('sse_channel_evicted_total')) > 0);
@@ -73,7 +79,7 @@ onEachTransport(
   { config, where: { hasServer: false } },
 );
 
-onEachTransport('a piece takes as much memory as docs/sizing.md says', async (stage, nodes, { transport }) => {
+onEachTransport('a chunk takes as much memory as docs/sizing.md says', async (stage, nodes, { transport }) => {
   await put(nodes[0], '/publish/chat/42', line.repeat(2000), ndjson);
   for (const [i, node] of nodes.slice(0, 2).entries()) {
     await until('all is counted', async () => (await node.metric('sse_channel_events')) === 2002);
@@ -83,7 +89,7 @@ onEachTransport('a piece takes as much memory as docs/sizing.md says', async (st
   }
 });
 
-scenario('the ends of old runs do not push out new answers', async (stage) => {
+scenario('the ends of old runs do not evict new LLM responses', async (stage) => {
   const node = await stage.node(config);
   for (let i = 0; i < 1500; i++) await put(node, `/publish/${String(i).padEnd(250, 'x')}?ttl=1s`, 'x');
   await until('only the ends are left', async () => (await node.metric('sse_channel_events')) <= 1500);
@@ -91,7 +97,7 @@ scenario('the ends of old runs do not push out new answers', async (stage) => {
   assert.equal(await kept(node, 'run-0'), 281);
 });
 
-scenario('a run that live readers may still need does not keep later ones', async (stage) => {
+scenario('a run that live readers may still need does not prevent the eviction of later ones', async (stage) => {
   const node = await stage.node(config);
   await publish(node, '/publish/news', { data: 'old' });
   await stage.subscribe(node, '/subscribe?match=ann/*');

@@ -54,31 +54,34 @@ for (const transport of selectTransports({ canPack: true })) {
   const check = (name, body) =>
     scenario(`${plugin}: ${name}`, async (stage) => body(stage, await engineOf(stage, transport)), options);
 
-  check('a reader resumes at every place of a pack, wherever the memory begins', async (stage, { server, config }) => {
-    const node = await stage.node(config(smallMemory));
-    const events = await write(stage, node, linesOf(9, 6000), 4);
-    if (plugin === 'redis') assert.equal(await server.cli('xlen', '{sse}:log'), '5');
-    if (plugin === 'nats') assert.equal(parseInt(events.at(-1).id), 5 * 256);
-    const raw = (some) => some.map((event) => event.raw);
-    const borders = new Set();
-    for (let kept = Infinity; kept > 1; borders.add(kept)) {
-      kept = await pushOut(node, 4000);
-      for (const [i, { id }] of [{}, ...events.slice(0, -1)].entries()) {
-        const named = await readAll(stage, node, '/subscribe/run', { lastEventId: id });
-        assert.deepEqual(raw(named.events), raw(events.slice(i)), `behind ${i}, with ${kept} in memory`);
-        const matched = await stage.subscribe(node, `/subscribe?match=r*`, { lastEventId: id ?? 'earliest' });
-        await matched.take(events.length - i);
-        assert.deepEqual(raw(matched.events), raw(events.slice(i)));
-        matched.close();
-        const last = await readAll(stage, node, `/subscribe/run?last=${events.length - i}`);
-        assert.deepEqual(raw(last.events), raw(events.slice(i)), `the last ones, with ${kept} in memory`);
+  check(
+    'a reader can resume at every chunk of a pack, wherever the in-memory history begins',
+    async (stage, { server, config }) => {
+      const node = await stage.node(config(smallMemory));
+      const events = await write(stage, node, linesOf(9, 6000), 4);
+      if (plugin === 'redis') assert.equal(await server.cli('xlen', '{sse}:log'), '5');
+      if (plugin === 'nats') assert.equal(parseInt(events.at(-1).id), 5 * 256);
+      const raw = (some) => some.map((event) => event.raw);
+      const borders = new Set();
+      for (let kept = Infinity; kept > 1; borders.add(kept)) {
+        kept = await pushOut(node, 4000);
+        for (const [i, { id }] of [{}, ...events.slice(0, -1)].entries()) {
+          const named = await readAll(stage, node, '/subscribe/run', { lastEventId: id });
+          assert.deepEqual(raw(named.events), raw(events.slice(i)), `behind ${i}, with ${kept} in memory`);
+          const matched = await stage.subscribe(node, `/subscribe?match=r*`, { lastEventId: id ?? 'earliest' });
+          await matched.take(events.length - i);
+          assert.deepEqual(raw(matched.events), raw(events.slice(i)));
+          matched.close();
+          const last = await readAll(stage, node, `/subscribe/run?last=${events.length - i}`);
+          assert.deepEqual(raw(last.events), raw(events.slice(i)), `the last ones, with ${kept} in memory`);
+        }
       }
-    }
-    assert.ok(borders.size >= 8, [...borders].join());
-    assert.ok((await node.metric('sse_log_pages_total')) > 50);
-  });
+      assert.ok(borders.size >= 8, [...borders].join());
+      assert.ok((await node.metric('sse_log_pages_total')) > 50);
+    },
+  );
 
-  check('a node that starts inside a long run gives all of it', async (stage, { config }) => {
+  check('a node that starts during a long run delivers all of it', async (stage, { config }) => {
     const lines = linesOf(205_000, 160);
     const first = await stage.node(config());
     const writer = new Put(stage, first, '/publish/run', ndjson);
@@ -92,7 +95,7 @@ for (const transport of selectTransports({ canPack: true })) {
     for (const [i, line] of [...lines, '[done]'].entries()) assert.equal(got[i], line, `line ${i}`);
   });
 
-  check('packs that the log has dropped are a gap, and the rest is whole', async (stage, { config }) => {
+  check('evicted packs cause a gap, and the rest of the run is complete', async (stage, { config }) => {
     const small = config({ [plugin]: { max_bytes: '1MiB' } });
     const lines = linesOf(1500, 1000);
     await write(stage, await stage.node(small), lines, 50);
@@ -103,7 +106,7 @@ for (const transport of selectTransports({ canPack: true })) {
   });
 
   released(
-    `${plugin}: it refuses a log with packs`,
+    `${plugin}: it rejects a log with packs`,
     async (stage, release) => {
       const { config } = await engineOf(stage, transport);
       await write(stage, await stage.node(config()), linesOf(4), 4);
@@ -164,7 +167,7 @@ scenario('redis: a node without the option reads packs, and stores none', async 
 
 for (const pack of [true, false]) {
   scenario(
-    `nats: a node with pack ${pack} refuses a stream of the other kind`,
+    `nats: a node with pack ${pack} rejects a stream of the other kind`,
     async (stage) => {
       const { config } = await engineOf(stage, transports.nats);
       await stage.node(config({ nats: { pack: !pack } }));

@@ -38,7 +38,7 @@ async function whileBehind(node, way, change, request) {
 }
 
 onEachTransport(
-  'a dead request that a frozen node wakes does not end the living writer',
+  'a stale request on an unfrozen node does not displace the active writer',
   async (stage, [a, b]) => {
     await a.program.freeze();
     const dead = new Put(stage, a, '/publish/run', key()).write('one ');
@@ -100,7 +100,7 @@ scenario('redis: a POST gets no 409 from a node that has not read the next Begin
   assert.deepEqual(await late(stage, a), ['new', 'more', '[done]']);
 });
 
-scenario('redis: a body is no repeat at a node that has not read the deletion of its channel', async (stage) => {
+scenario('redis: a body is not a duplicate at a node that has not read the deletion of its channel', async (stage) => {
   const { a, b, way } = await farAndNear(stage);
   const write = () => put(a, '/publish/run', 'the answer', key());
   const first = await write();
@@ -110,7 +110,7 @@ scenario('redis: a body is no repeat at a node that has not read the deletion of
 });
 
 scenario(
-  'redis: a writer has its whole timeout once a full log takes events again',
+  'redis: a writer has its whole timeout once a full log accepts events again',
   async (stage) => {
     const {
       server,
@@ -133,7 +133,7 @@ scenario(
 );
 
 scenario(
-  'redis: an outage of the log does not count for writer_timeout',
+  'redis: an outage of the log does not count toward writer_timeout',
   async (stage) => {
     const { server, nodes } = await nodesOfRedis(stage, 2);
     const writer = new Put(stage, nodes[0], '/publish/run?writer_timeout=3s', key()).write('one ');
@@ -174,7 +174,7 @@ scenario(
 );
 
 scenario(
-  'redis: a slow log slows a hundred writers, and refuses neither them nor a POST',
+  'redis: a slow log slows a hundred writers, and rejects neither them nor a POST',
   async (stage) => {
     const {
       server,
@@ -207,26 +207,29 @@ scenario('redis: readers of several channels get a run that their node has forgo
   assert.deepEqual(shown(reader), ['run', '[done]']);
 });
 
-scenario('relay: a body with end=false is answered when the peers have it, so the next may go there', async (stage) => {
-  const {
-    nodes: [a, b],
-    ways,
-  } = await relayNodes(stage, 2);
-  const release = ways[1].delay();
-  const first = new Put(stage, a, '/publish/run?end=false');
-  first.request.end('one ');
-  await has(a, 'run', 4);
-  await pause(300); // for an answer that must not come
-  assert.equal(first.answered, undefined);
-  release();
-  assert.equal((await first.answer()).status, 200);
-  const words = Array.from({ length: 20 }, (_, i) => `${i} `);
-  for (const [i, word] of words.entries()) {
-    assert.equal((await put(i % 2 ? a : b, '/publish/run?end=false', word)).status, 200);
-  }
-  await stop(b, 'run', 'true');
-  for (const node of [a, b]) assert.deepEqual(await late(stage, node), ['one ', ...words, '[done]']);
-});
+scenario(
+  'relay: a body with end=false completes when the peers have it, so the next may use any node',
+  async (stage) => {
+    const {
+      nodes: [a, b],
+      ways,
+    } = await relayNodes(stage, 2);
+    const release = ways[1].delay();
+    const first = new Put(stage, a, '/publish/run?end=false');
+    first.request.end('one ');
+    await has(a, 'run', 4);
+    await pause(300); // for an answer that must not come
+    assert.equal(first.answered, undefined);
+    release();
+    assert.equal((await first.answer()).status, 200);
+    const words = Array.from({ length: 20 }, (_, i) => `${i} `);
+    for (const [i, word] of words.entries()) {
+      assert.equal((await put(i % 2 ? a : b, '/publish/run?end=false', word)).status, 200);
+    }
+    await stop(b, 'run', 'true');
+    for (const node of [a, b]) assert.deepEqual(await late(stage, node), ['one ', ...words, '[done]']);
+  },
+);
 
 scenario('relay: a DELETE waits for the peers as a publish does', async (stage) => {
   const {
@@ -240,7 +243,7 @@ scenario('relay: a DELETE waits for the peers as a publish does', async (stage) 
   assert.equal((await answer).status, 204);
 });
 
-scenario('relay: a reader is told a gap between two runs that knew nothing of each other', async (stage) => {
+scenario('relay: a reader receives a gap between two runs that began independently', async (stage) => {
   const {
     nodes: [a, b],
     ways,
@@ -255,7 +258,7 @@ scenario('relay: a reader is told a gap between two runs that knew nothing of ea
   assert.deepEqual(await late(stage, b, { lastEventId: id }), ['gap', 'new', '[done]']);
 });
 
-scenario('relay: a reader that has more than its dead node passed on is told a gap', async (stage) => {
+scenario('relay: a reader receives a gap if it has more than its dead node had replicated', async (stage) => {
   const {
     nodes: [a, b],
     ways,
@@ -272,7 +275,7 @@ scenario('relay: a reader that has more than its dead node passed on is told a g
 });
 
 scenario(
-  'relay: a node that was cut off ends no channel that lives by POSTs elsewhere',
+  'relay: a partitioned node does not end a run that receives POSTs elsewhere',
   async (stage) => {
     const {
       nodes: [a, b],
@@ -299,7 +302,7 @@ scenario(
   { seconds: 60 },
 );
 
-scenario('relay: a node that starts after a run was dropped tells its readers a gap', async (stage) => {
+scenario('relay: a node that starts after a run was evicted sends its readers a gap', async (stage) => {
   const {
     nodes: [a, b],
   } = await relayNodes(stage, 2, { history: { budget: '1MiB' } });

@@ -18,7 +18,7 @@ const program = (first, rest) => `#!/bin/sh\nprintf '${first}'\nuntil [ -e go ];
 const statusOf = async (shell) => (await within('the shell ends', shell.exited)).code;
 
 for (const writer of ['-- my-model', 'my-model | sse-cluster', 'my-model | curl']) {
-  scenario(`by "${writer}" an EventSource gets each piece at once and the end, and closes`, async (stage) => {
+  scenario(`with "${writer}" an EventSource gets each chunk at once and the end, and closes`, async (stage) => {
     const node = await stage.node({ stream: { retry: '50ms' } });
     const desk = new Desk(stage, node, { 'my-model': program('Hel', "printf 'lo\\nyou'") });
     const [, url] = code('new EventSource', node).match(/'(.+)'/);
@@ -39,7 +39,7 @@ for (const writer of ['-- my-model', 'my-model | sse-cluster', 'my-model | curl'
   });
 }
 
-scenario('the line that stops a stream ends the command and the program before it', async (stage) => {
+scenario('the documented stop request ends the upload and the program that feeds it', async (stage) => {
   const node = await stage.node();
   const desk = new Desk(stage, node, { 'my-model': '#!/bin/sh\nwhile echo more; do sleep 0.02; done\n' });
   const shell = desk.type(`${code('my-model | sse-cluster')}; echo "\${PIPESTATUS[@]}"`);
@@ -68,7 +68,7 @@ scenario('the claim for a stop button lets a user stop her own runs, and write i
   assert.deepEqual(shown(await readAll(stage, node, '/subscribe/runs/anna/1', { headers })), ['one', '[stopped]']);
 });
 
-scenario('a POST for each piece makes a run', async (stage) => {
+scenario('a POST for each chunk makes a run', async (stage) => {
   const node = await stage.node();
   await put(node, '/publish/run-42?end=false&ttl=30s', '');
   for (const [index, body] of ['Hel', 'lo'].entries()) {
@@ -116,7 +116,7 @@ scenario('a stop ends a build, unless its log goes through tee -p', async (stage
 });
 
 scenario(
-  'nginx passes pieces on as they come, and holds them back without either of two lines',
+  'nginx forwards chunks at once, and buffers them if either of two settings is missing',
   async (stage) => {
     const lines = ['proxy_request_buffering off;', 'proxy_http_version 1.1;'];
     for (const line of lines) assert.ok(blocks('nginx')[1].includes(line), `docs/proxies.md has ${line}`);

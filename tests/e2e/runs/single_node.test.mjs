@@ -13,7 +13,7 @@ const blocks = { 'content-type': 'text/event-stream' };
 const lines = (count) => Array.from({ length: count }, (_, i) => `${i}\n`).join('');
 const statusOf = async (stage, ...asked) => (await stage.subscribe(...asked)).status;
 
-scenario('each piece is delivered when it arrives, and the end ends the answer', async (stage) => {
+scenario('each chunk is delivered when it arrives, and the end of the run completes the response', async (stage) => {
   const node = await stage.node();
   const reader = await stage.subscribe(node, '/subscribe/run');
   const writer = new Put(stage, node, '/publish/run');
@@ -33,7 +33,7 @@ scenario('each piece is delivered when it arrives, and the end ends the answer',
   assert.deepEqual(shown(back), ['ü', '[done]']);
 });
 
-scenario('writer and reader may speak HTTP/2', async (stage) => {
+scenario('writer and reader may use HTTP/2', async (stage) => {
   const session = await http2.connect(stage, await stage.node());
   const reader = await http2.subscribe(session, '/subscribe/run');
   const writer = session.request({ ':method': 'PUT', ':path': '/publish/run', ...ndjson });
@@ -64,7 +64,7 @@ scenario("a model's blocks keep name and data, and its own `end` ends nothing", 
   assert.equal(reader.events[0].event, 'end');
 });
 
-scenario('a body that is refused half-way tells what was published', async (stage) => {
+scenario('the error for a partly accepted body reports what was published', async (stage) => {
   const node = await stage.node({ limits: { body: '1KiB' } });
   const long = await put(node, '/publish/a?writer_timeout=1s', `${lines(500)}${'x'.repeat(2000)}\n`, ndjson);
   assertRefused(long, 413, /limits\.body/);
@@ -110,7 +110,7 @@ scenario('several bodies and POSTs make one run, which a POST ends with a last e
   assert.equal(batch.json().results[0].status, 409);
 });
 
-scenario('a run without a writer lives by its POSTs, and is lost after its ttl', async (stage) => {
+scenario('a run without a writer stays open while it receives POSTs, and is lost after its ttl', async (stage) => {
   const node = await stage.node();
   await put(node, '/publish/run?end=false&ttl=3s', '');
   let data = 0;
@@ -155,7 +155,7 @@ scenario('a stream of several channels has a run from its start, and the others 
   assert.deepEqual(shown(pattern), ['[stopped]', 'c', '[done]']);
 });
 
-scenario('a deleted channel refuses its writer, and is free', async (stage) => {
+scenario('deleting a channel rejects its writer and frees the name', async (stage) => {
   const node = await stage.node();
   const writer = new Put(stage, node, '/publish/run').write('a');
   await has(node, 'run', 1);
@@ -178,7 +178,7 @@ scenario('a silent writer stays, until limits.piece_time', async (stage) => {
   assert.deepEqual(reader.datas, ['a', '{"channel":"run","reason":"lost"}']);
 });
 
-scenario('a rate slows a writer and refuses nothing', async (stage) => {
+scenario('a rate limit throttles a writer instead of rejecting it', async (stage) => {
   const node = await stage.node({ limits: { publish_rate: 100 } });
   const began = Date.now();
   assert.equal((await put(node, '/publish/run', lines(200), ndjson)).events, 200);
@@ -219,7 +219,7 @@ scenario("by default, a run keeps 100,000 chunks of the size of OpenAI's", async
   assert.ok((await call(node, 'GET', `/channels/${channel}`)).json().events > 100_000);
 });
 
-scenario('an ended name outlives its events, up to grow.remember and grow.max_ended', async (stage) => {
+scenario("a run's ended state outlives its events, up to grow.remember and grow.max_ended", async (stage) => {
   const node = await stage.node({ grow: { remember: '6s', max_ended: 2 } });
   for (const name of 'ab') await put(node, `/publish/${name}`, 'x');
   const { id } = await put(node, '/publish/c?ttl=1s', 'x');
@@ -232,7 +232,7 @@ scenario('an ended name outlives its events, up to grow.remember and grow.max_en
   await publish(node, '/publish/c', { data: 'free again' });
 });
 
-scenario('a writer needs the right to publish for as long as it writes', async (stage) => {
+scenario('a writer needs permission to publish for as long as it writes', async (stage) => {
   const lasting = await newToken({ publish: 'run', name: 'ann' });
   const short = await newToken({ publish: 'run', name: 'ann' });
   const admin = await newToken({ subscribe: '*' });

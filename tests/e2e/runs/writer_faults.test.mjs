@@ -91,7 +91,7 @@ for (const transport of [...selectTransports(), ...selectTransports({ canPack: t
   // The other formats store several chunks together, so the writer sends bursts, which readers get from the log.
   const pack = !transport.defaultFormat;
   scenario(
-    `${transport.name}: a writer moves through kills, stops and cuts`,
+    `${transport.name}: a writer changes nodes across kills, stops and partitions`,
     async (stage) => {
       const lab = new Lab(stage, { engine, config: pack ? { [engine]: options, history: { budget: '1MiB' } } : {} });
       await lab.start();

@@ -13,7 +13,7 @@ import { Proxy } from '../../harness/proxy.mjs';
 import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { assertRefused, has, key, put, readAll, shown, stop } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { warns } from '../../harness/told.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { transports } from '../../harness/transports.mjs';
 import { have, latest, set } from '../../harness/values.mjs';
 import { until } from '../../harness/wait.mjs';

@@ -18,7 +18,7 @@ scenario('events are delivered live, and their ids are the numbers of the file',
   assert.deepEqual((await node.status()).log, { newest: 3, tag: ids[2].split('-')[1] });
 });
 
-scenario('a configuration that names other nodes is refused', async (stage) => {
+scenario('a configuration that names other nodes is rejected', async (stage) => {
   const node = stage.prepare({ transport: 'disk', disk: { path: tmpdir() }, hosts: { peers: ['127.0.0.1:1'] } });
   node.spawn();
   const { code } = await node.program.exited;

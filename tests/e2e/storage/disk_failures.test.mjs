@@ -14,7 +14,7 @@ scenario('kill -9 under load loses nothing that was acknowledged', async (stage)
   await killed(stage, 5);
 });
 
-scenario('a power cut that takes back events is told as a gap, and gives no number twice', async (stage) => {
+scenario('a power failure that loses events causes a gap, and no number is reused', async (stage) => {
   const node = await diskNode(stage, { disk: { sync: 'second' } });
   const ids = await publishAll(node, '/publish/c', range(1, 5));
   await node.kill();
@@ -30,7 +30,7 @@ scenario('a power cut that takes back events is told as a gap, and gives no numb
   }
 });
 
-scenario('a file that is deleted under way is begun anew, and subscribers are told', async (stage) => {
+scenario('a file that is deleted at run time is recreated, and subscribers receive a gap', async (stage) => {
   const node = await diskNode(stage);
   const [id] = await publishAll(node, '/publish/c', [1]);
   const reader = await stage.subscribe(node, '/subscribe/c');
@@ -54,7 +54,7 @@ scenario('a damaged file is kept beside a new one', async (stage) => {
   await node.logged(/disk-damaged/);
 });
 
-scenario('a file of a newer version, or of another program, stays as it is', async (stage) => {
+scenario('a file of a newer version, or of another program, is not modified', async (stage) => {
   const node = await diskNode(stage);
   await publish(node, '/publish/c', { data: 1 });
   await node.stop();
@@ -84,7 +84,7 @@ scenario('a second node on the same folder waits until the first one has ended',
   assert.equal((await publish(second, '/publish/c', { data: 2 })).split('-')[1], id.split('-')[1]);
 });
 
-scenario('a folder that cannot be used is refused at start, and named', async (stage) => {
+scenario('an unusable directory is rejected at startup, and the error names it', async (stage) => {
   const path = folder(stage);
   const node = await prepareDisk(stage, { disk: { path: join(path, 'none', 'there') } });
   node.spawn();
@@ -92,7 +92,7 @@ scenario('a folder that cannot be used is refused at start, and named', async (s
   assert.match(node.log, /disk\.path: .*none\/there/);
 });
 
-scenario('a copy of the file with a new tag goes on without giving an id twice', async (stage) => {
+scenario('a restored copy with a new epoch does not reuse IDs', async (stage) => {
   const node = await diskNode(stage);
   const ids = await publishAll(node, '/publish/c', range(1, 3));
   const copy = join(folder(stage), 'copy.db');
@@ -110,7 +110,7 @@ scenario('a copy of the file with a new tag goes on without giving an id twice',
   assert.deepEqual(await back.take(4), numbers(1, 4));
 });
 
-scenario('an event of a kind that only a later version knows is told as a gap, never shown', async (stage) => {
+scenario('an event of an unknown kind is replaced by a gap', async (stage) => {
   const node = await diskNode(stage);
   const ids = await publishAll(node, '/publish/c', range(1, 2));
   await node.stop();
@@ -123,7 +123,7 @@ scenario('an event of a kind that only a later version knows is told as a gap, n
   assert.deepEqual(await reader.take(1), ['4']);
 });
 
-scenario('a folder without the right to write is refused at start', async (stage) => {
+scenario('a directory without write permission is rejected at startup', async (stage) => {
   const path = folder(stage);
   chmodSync(path, 0o500);
   // Root may write everywhere, by this capability.

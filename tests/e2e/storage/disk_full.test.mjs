@@ -19,7 +19,7 @@ function leaveFree(path, bytes) {
 }
 
 scenario(
-  'a volume that its own events fill goes on taking events',
+  'a node keeps accepting events after they have filled its volume',
   async (stage) => {
     const node = await diskNode(stage, { disk: { path: smallDisk(stage, '24m') } });
     await publishAll(node, '/publish/c', range(1, 3));
@@ -36,7 +36,7 @@ scenario(
 );
 
 scenario(
-  'if other files fill the volume, no event is deleted, and the reason is told',
+  'if other files fill the volume, no event is deleted, and the reason is reported',
   async (stage) => {
     const path = smallDisk(stage, '24m');
     const node = await diskNode(stage, { disk: { path } });
@@ -91,7 +91,7 @@ scenario(
 );
 
 scenario(
-  'a node whose disk is full at its start says so, and serves when there is room',
+  'a node that starts on a full disk warns, and becomes ready when there is space',
   async (stage) => {
     const path = smallDisk(stage, '24m');
     const node = await prepareDisk(stage, { disk: { path } });
@@ -110,7 +110,7 @@ scenario(
 const fillsUp = (release) => release.has('transport-disk') && !release.supports('runs');
 
 released(
-  'a volume that a released node has filled to the last byte takes events again',
+  'a volume that a released node has filled to the last byte accepts events again',
   async (stage, release) => {
     for (const bytes of [60000, 300]) {
       const path = smallDisk(stage, '24m');
@@ -141,7 +141,7 @@ released(
 );
 
 released(
-  'a volume on which a released node has had to make room goes on taking events',
+  'a volume on which a released node has had to make room keeps accepting events',
   async (stage, release) => {
     const disk = { path: smallDisk(stage, '24m') };
     const before = await (await prepareDisk(stage, { disk }, release.options)).start();

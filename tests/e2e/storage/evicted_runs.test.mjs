@@ -5,7 +5,7 @@ import { durable, expect } from '../../harness/durable.mjs';
 import { ndjson } from '../../harness/http.mjs';
 import { Put, assertRefused, has, isIn, key, put, readAll, shown, stop } from '../../harness/runs.mjs';
 import { overflow } from '../../harness/small_logs.mjs';
-import { warns } from '../../harness/told.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { set } from '../../harness/values.mjs';
 import { until } from '../../harness/wait.mjs';
 

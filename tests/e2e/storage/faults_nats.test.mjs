@@ -3,11 +3,14 @@ import { allServers, forget, freeze, kill, loses, node, part, restore, server } 
 import { scenes } from '../../harness/lab.mjs';
 
 scenes({
-  'NATS is killed, and nodes, and one stands still': {
+  'NATS and nodes are killed, and a node is paused': {
     engine: 'nats',
     faults: [kill(server(0), 500), kill(node(0), 300), freeze(node(1), 2000)],
   },
-  'clients come to a node that is cut off from NATS': { engine: 'nats', faults: [part(node(0), 4000, allServers)] },
+  'clients connect to a node that is partitioned from NATS': {
+    engine: 'nats',
+    faults: [part(node(0), 4000, allServers)],
+  },
   'NATS comes back empty': { engine: 'nats', ...loses, faults: [forget(server(0))] },
   'NATS comes back older': { engine: 'nats', ...loses, faults: [restore(server(0), 2000)] },
 });

@@ -3,11 +3,14 @@ import { allServers, forget, freeze, kill, loses, node, part, restore, server } 
 import { scenes } from '../../harness/lab.mjs';
 
 scenes({
-  'Redis is killed, and nodes, and one stands still': {
+  'Redis and nodes are killed, and a node is paused': {
     engine: 'redis',
     faults: [kill(server(0), 500), kill(node(0), 300), freeze(node(1), 2000)],
   },
-  'clients come to a node that is cut off from Redis': { engine: 'redis', faults: [part(node(0), 4000, allServers)] },
+  'clients connect to a node that is partitioned from Redis': {
+    engine: 'redis',
+    faults: [part(node(0), 4000, allServers)],
+  },
   'Redis comes back empty': { engine: 'redis', ...loses, faults: [forget(server(0))] },
   'Redis comes back empty, with the default format': {
     engine: 'redis',

@@ -4,7 +4,7 @@ import { onEachTransport } from '../../harness/cluster.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 
 onEachTransport(
-  'a second reader of a pattern gets what the first one has found, also if that is more than one write takes',
+  "a second reader of a pattern reuses the first one's results, even if they need several writes",
   async (stage, [node]) => {
     const numbers = Array.from({ length: 3000 }, (_, i) => String(i));
     const body = numbers.map((number) => `{"channel": "a/1", "data": ${number}}\n`).join('');
@@ -22,7 +22,7 @@ onEachTransport(
 );
 
 onEachTransport(
-  'ids stay those of the log after events for whose channel there was no room',
+  'IDs still match the log after events were dropped at the channel limit',
   async (stage, [node]) => {
     const pattern = await stage.subscribe(node, '/subscribe?match=new/*');
     for (let i = 0; i < 15; i++) await stage.subscribe(node, `/subscribe/c${i}`);

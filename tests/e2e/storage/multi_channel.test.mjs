@@ -20,7 +20,7 @@ const withEngine = (name, body, config) =>
   onEachTransport(name, body, { where: { persistent: true }, allFormats: true, size: 2, config });
 
 withEngine(
-  'an event of several channels comes once, live and from the log',
+  'a multi-channel event is delivered once, live and from the log',
   async (stage, nodes) => {
     const [first, last] = [nodes[0], nodes.at(-1)];
     const live = await stage.subscribe(last, path('a b', 'c'));
@@ -50,7 +50,7 @@ withEngine(
 );
 
 withEngine(
-  'a deleted channel loses such events, and the others keep them',
+  'deleting one channel keeps a multi-channel event in the others',
   async (stage, nodes) => {
     const [first, last] = [nodes[0], nodes.at(-1)];
     const start = await publish(first, '/publish/a', { data: 0 });
@@ -67,7 +67,7 @@ withEngine(
   { history: { max_events: 5 } },
 );
 
-withEngine('an Idempotency-Key counts for such an event, too', async (stage, nodes) => {
+withEngine('an Idempotency-Key also applies to a multi-channel event', async (stage, nodes) => {
   const headers = { 'idempotency-key': 'order-17' };
   const { id } = await publishTo(nodes[0], ['a', 'b'], 1, { headers });
   assert.equal((await publishTo(nodes.at(-1), ['a', 'b'], 1, { headers })).id, id);
@@ -75,7 +75,7 @@ withEngine('an Idempotency-Key counts for such an event, too', async (stage, nod
 });
 
 scenario(
-  'nats: names that do not fit into a header are refused with 413, the longest usual ones are taken',
+  'nats: names that exceed a header are rejected with 413, but the longest ordinary ones are accepted',
   async (stage) => {
     const [node] = await natsNodes(stage, await NatsServer.start(stage), 1);
     const names = (letter) => range(100, 199).map((i) => i + letter.repeat(253));
@@ -93,7 +93,7 @@ scenario(
 const shownBy = (release) => (release.supports('runs') ? ['2'] : ['gap', 'gap']);
 
 released(
-  'a released node on the same NATS shows such events, or tells a gap in their place',
+  'a released node on the same NATS delivers multi-channel events, or sends a gap instead',
   async (stage, old) => {
     const server = await NatsServer.start(stage);
     const config = { history: { max_events: 5 } };

@@ -66,7 +66,7 @@ for (const [what, harm] of [
   });
 }
 
-withServer('events of other programs arrive, and those of later versions are told as a gap', async (stage, server) => {
+withServer('events of other programs arrive, and those of later versions cause a gap', async (stage, server) => {
   const [node] = await natsNodes(stage, server, 1);
   const reader = await stage.subscribe(node, '/subscribe/orders/42');
   await server.request('sse.c.orders/42', 'two\nlines');
@@ -96,7 +96,7 @@ withServer('kill -9 of the server under load loses nothing, and no stream ends',
   for (const node of nodes) assert.equal(await node.probe('/readyz'), 200);
 });
 
-withServer('a node that stood still goes on where it was', async (stage, server) => {
+withServer('a paused node continues from its position', async (stage, server) => {
   const nodes = await natsNodes(stage, server, 3);
   const { watchers, publishers } = await traffic(stage, nodes);
   await published(publishers, 100);
@@ -109,7 +109,7 @@ withServer('a node that stood still goes on where it was', async (stage, server)
   assertSame(watchers, publishers);
 });
 
-withServer('a node that was away for longer than the log keeps tells a gap', async (stage, server) => {
+withServer("a node that was disconnected for longer than the log's retention sends a gap", async (stage, server) => {
   const [a, b] = await natsNodes(stage, server, 2, { nats: { max_age: '4s' } });
   const reader = await stage.subscribe(b, '/subscribe/c');
   await publish(a, '/publish/c', { data: 1 });
@@ -141,7 +141,7 @@ for (const [what, left, harm] of [
     },
   ],
 ]) {
-  withServer(`if the stream ${what}, every client is told a gap, and ids get a new tag`, async (stage, server) => {
+  withServer(`if the stream ${what}, every client receives a gap, and IDs get a new epoch`, async (stage, server) => {
     const nodes = await natsNodes(stage, server, 3);
     const [old] = await publishAll(nodes[0], '/publish/c', range(1, 3));
     await server.kill();
@@ -168,7 +168,7 @@ for (const [what, left, harm] of [
 }
 
 withServer(
-  'a wrong password is told, and is no reason to end',
+  'a wrong password is reported, and the node keeps running',
   async (stage, server) => {
     const node = await prepareNode(stage, server, 'a', { nats: { user: 'sse', password: 'wrong' } });
     node.spawn();
@@ -185,7 +185,7 @@ withServer(
 );
 
 scenario(
-  'a node with a certificate and no more rights than it needs publishes, resumes and deletes',
+  'a node with a certificate and minimal permissions publishes, resumes and deletes',
   async (stage) => {
     const authority = new Authority(stage);
     const own = authority.issue('DNS:localhost');
@@ -218,7 +218,7 @@ const warned = async (node) => (await node.status()).warnings.some(({ id }) => i
 
 for (const [what, harm] of Object.entries(stalls)) {
   scenario(
-    `a TLS connection that ${what} and stands still hangs nothing`,
+    `a TLS connection that ${what} and stalls does not block the node`,
     async (stage) => {
       const { node, proxy } = await natsBehindTlsProxy(stage);
       const reader = await stage.subscribe(node, '/subscribe/c');
@@ -250,7 +250,7 @@ scenario(
 );
 
 withServer(
-  'an event that the server does not take is refused with 413',
+  "an event above the server's max_payload is rejected with 413",
   async (stage, server) => {
     const [node] = await natsNodes(stage, server, 1);
     const headers = { 'content-type': 'text/plain' };
@@ -262,7 +262,7 @@ withServer(
 );
 
 withServer(
-  'a node that only reads answers the pings of its server',
+  'a node that only reads responds to the pings of its server',
   async (stage, server) => {
     const [node] = await natsNodes(stage, server, 1);
     await stage.subscribe(node, '/subscribe/c');
@@ -274,7 +274,7 @@ withServer(
 );
 
 scenario(
-  'old servers that form a cluster are told, and one by itself is not',
+  'old servers cause a warning in a cluster, but not as a single server',
   async (stage) => {
     const old = /^2\.\d\./.test(version);
     const told = async (node) => (await node.status()).warnings.some(({ id }) => id === 'nats-servers-old');
@@ -289,7 +289,7 @@ scenario(
   { skip: missing },
 );
 
-withServer('without the server publishes get 503 in time, and streams stay', async (stage, server) => {
+withServer('while the server is down, publishes time out with 503 and streams stay open', async (stage, server) => {
   const [node] = await natsNodes(stage, server, 1, { nats: { timeout: '500ms' } });
   const reader = await stage.subscribe(node, '/subscribe/c');
   await server.kill();
@@ -310,7 +310,7 @@ withServer('without the server publishes get 503 in time, and streams stay', asy
   await until('the warning ends', async () => !(await node.status()).warnings.some(({ id }) => id === 'nats-lost'));
 });
 
-withServer('a node that stops answers publishes that wait for the server', async (stage, server) => {
+withServer('a node that stops responds to publishes that wait for the server', async (stage, server) => {
   const [node] = await natsNodes(stage, server, 1);
   await server.kill();
   const waiting = call(node, 'POST', '/publish/c', { body: 'x', headers: { 'content-type': 'text/plain' } });

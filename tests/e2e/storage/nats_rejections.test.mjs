@@ -5,7 +5,7 @@ import { assertProblem, call, publish } from '../../harness/http.mjs';
 import { missing, natsNodes, NatsServer, prepareNode } from '../../harness/nats.mjs';
 import { NatsProxy } from '../../harness/nats_proxy.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { stopsWarning, startUnready, warns } from '../../harness/told.mjs';
+import { stopsWarning, startUnready, warns } from '../../harness/warnings.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const lost = /^nats-lost$/;
@@ -47,7 +47,7 @@ scenario(
 );
 
 scenario(
-  'a stream for which the disk is too small is told with the option that sets its size',
+  'if the stream does not fit on the disk, the warning names the size option',
   async (stage) => {
     const server = await NatsServer.start(stage, '', { store: smallDisk(stage, '24m') });
     const node = await prepareNode(stage, server);
@@ -58,7 +58,7 @@ scenario(
 );
 
 scenario(
-  'a login without the right to publish is reported, until it has that right',
+  'a missing publish permission is reported until it is granted',
   async (stage) => {
     const api = '"$JS.API.>", "$JS.FC.sse.>"';
     const settings = (rights) =>
@@ -97,7 +97,7 @@ scenario(
 );
 
 scenario(
-  'what was refused earlier is not told as the reason of an outage',
+  'an earlier rejection is not reported as the cause of an outage',
   async (stage) => {
     const rights = 'publish: ["sse.>", "$JS.API.>", "$JS.FC.>"], subscribe: "_INBOX.>"';
     const server = await NatsServer.start(

@@ -6,7 +6,7 @@ import { NatsServer, missing, natsNodes, prepareNode } from '../../harness/nats.
 import { freePort } from '../../harness/node.mjs';
 import { root } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { stopsWarning, warns } from '../../harness/told.mjs';
+import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { have, latest, post, set, setMany, valuesOf } from '../../harness/values.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 

@@ -9,7 +9,7 @@ import { untilSql } from '../../harness/postgres_log.mjs';
 import { PostgresServer } from '../../harness/postgres_server.mjs';
 import { key, put, readAll, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { warns } from '../../harness/told.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { transports } from '../../harness/transports.mjs';
 import { latest, set } from '../../harness/values.mjs';
 import { until } from '../../harness/wait.mjs';

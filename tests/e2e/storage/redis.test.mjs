@@ -8,7 +8,7 @@ import { Proxy } from '../../harness/proxy.mjs';
 import { assertWhole, crowd, readyToFailOver, redisNodes, redisServer, safe, sentinel } from '../../harness/redis.mjs';
 import { countStored } from '../../harness/redis_batches.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { startUnready, warns } from '../../harness/told.mjs';
+import { startUnready, warns } from '../../harness/warnings.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
 const numbers = (from, to) => Array.from({ length: to - from + 1 }, (_, i) => String(from + i));
@@ -31,7 +31,7 @@ scenario('a server that is killed under load loses nothing, and no stream ends',
   assert.ok(all.watchers.every(({ moves }) => moves === 0));
 });
 
-scenario('a node that stands still for some seconds misses nothing', async (stage) => {
+scenario('a node that is paused for some seconds misses nothing', async (stage) => {
   const server = await redisServer(stage);
   const nodes = await redisNodes(stage, 3, { redis: { servers: [server.address] } });
   const all = await crowd(stage, nodes);
@@ -44,35 +44,38 @@ scenario('a node that stands still for some seconds misses nothing', async (stag
   assertWhole(all);
 });
 
-scenario('a client that moves to a node which is cut off from the log waits there for what it lacks', async (stage) => {
-  const server = await redisServer(stage);
-  const cable = await Proxy.to(server);
-  stage.defer(() => cable.close());
-  const redis = [server.address, `127.0.0.1:${cable.port}`].map((address) => ({ servers: [address] }));
-  const [a, b] = await redisNodes(stage, 2, { redis, stream: { heartbeat: '1s' } });
-  const reader = await stage.subscribe(a, '/subscribe/c');
-  await publish(a, '/publish/c', { data: 1 });
-  await reader.take(1);
-  for (const lose of ['cut', 'hold']) {
-    cable[lose]();
-    await publish(a, '/publish/c', { data: lose });
-    const { id } = await reader.next();
-    const moved = await stage.subscribe(b, '/subscribe/c', { lastEventId: id });
-    await until('heartbeats', () => moved.blocks.length > 3);
-    assert.equal(moved.blocks.at(-1).id, id, 'the client can go on from there on any node');
-    await publish(a, '/publish/c', { data: 'after' });
-    await reader.next();
-    if (lose === 'hold') cable.cut();
-    cable.restore();
-    assert.equal((await moved.next()).data, '"after"');
-    assert.equal(moved.events.length, 1);
-  }
-  const unknown = reader.events.at(-1).id.replace(/^\d+/, (number) => Number(number) + 9);
-  const lost = await stage.subscribe(b, '/subscribe/c', { lastEventId: unknown });
-  assert.equal(JSON.parse((await lost.next()).data).reason, 'unknown-id');
-});
+scenario(
+  'a client that moves to a node without access to the log waits there for its missing events',
+  async (stage) => {
+    const server = await redisServer(stage);
+    const cable = await Proxy.to(server);
+    stage.defer(() => cable.close());
+    const redis = [server.address, `127.0.0.1:${cable.port}`].map((address) => ({ servers: [address] }));
+    const [a, b] = await redisNodes(stage, 2, { redis, stream: { heartbeat: '1s' } });
+    const reader = await stage.subscribe(a, '/subscribe/c');
+    await publish(a, '/publish/c', { data: 1 });
+    await reader.take(1);
+    for (const lose of ['cut', 'hold']) {
+      cable[lose]();
+      await publish(a, '/publish/c', { data: lose });
+      const { id } = await reader.next();
+      const moved = await stage.subscribe(b, '/subscribe/c', { lastEventId: id });
+      await until('heartbeats', () => moved.blocks.length > 3);
+      assert.equal(moved.blocks.at(-1).id, id, 'the client can go on from there on any node');
+      await publish(a, '/publish/c', { data: 'after' });
+      await reader.next();
+      if (lose === 'hold') cable.cut();
+      cable.restore();
+      assert.equal((await moved.next()).data, '"after"');
+      assert.equal(moved.events.length, 1);
+    }
+    const unknown = reader.events.at(-1).id.replace(/^\d+/, (number) => Number(number) + 9);
+    const lost = await stage.subscribe(b, '/subscribe/c', { lastEventId: unknown });
+    assert.equal(JSON.parse((await lost.next()).data).reason, 'unknown-id');
+  },
+);
 
-scenario('after FLUSHALL every client is told a gap, and all nodes follow the same new log', async (stage) => {
+scenario('after FLUSHALL every client receives a gap, and all nodes follow the same new log', async (stage) => {
   const server = await redisServer(stage);
   const nodes = await redisNodes(stage, 3, { redis: { servers: [server.address] } });
   const readers = await Promise.all(nodes.map((node) => stage.subscribe(node, '/subscribe/c')));
@@ -88,7 +91,7 @@ scenario('after FLUSHALL every client is told a gap, and all nodes follow the sa
   }
 });
 
-scenario('an older copy of the data is another log: every client is told a gap', async (stage) => {
+scenario('restoring an older copy starts a new epoch, and every client receives a gap', async (stage) => {
   const server = await redisServer(stage, []);
   const nodes = await redisNodes(stage, 3, { redis: { servers: [server.address] } });
   const readers = await Promise.all(nodes.map((node) => stage.subscribe(node, '/subscribe/c')));
@@ -108,7 +111,7 @@ scenario('an older copy of the data is another log: every client is told a gap',
   assert.equal((await back.next()).event, 'gap');
 });
 
-scenario('a log that comes back after another one gets a new name', async (stage) => {
+scenario('a log that returns after it was replaced gets a new epoch', async (stage) => {
   const server = await redisServer(stage, []);
   const nodes = await redisNodes(stage, 2, { redis: { servers: [server.address] } });
   await publish(nodes[0], '/publish/c', { data: 1 });
@@ -127,7 +130,7 @@ scenario('a log that comes back after another one gets a new name', async (stage
   }
 });
 
-scenario('a loss that only one node knows of is told to the clients of all', async (stage) => {
+scenario('a loss that only one node detects is reported to the clients of all nodes', async (stage) => {
   const server = await redisServer(stage, []);
   const redis = { servers: [server.address] };
   const [witness] = await redisNodes(stage, 1, { redis });
@@ -150,7 +153,7 @@ scenario('a loss that only one node knows of is told to the clients of all', asy
   for (const reader of [first, second]) assert.equal((await reader.next()).id, last);
 });
 
-scenario('a node that was away for longer than the log keeps tells a gap', async (stage) => {
+scenario("a node that was disconnected for longer than the log's retention sends a gap", async (stage) => {
   const server = await redisServer(stage, []);
   const redis = { servers: [server.address], max_bytes: '1MiB' };
   const [busy, away] = await redisNodes(stage, 2, { redis });
@@ -166,40 +169,49 @@ scenario('a node that was away for longer than the log keeps tells a gap', async
   assert.ok(Number(await server.cli('hget', '{sse}:head', 'bytes')) < 2 ** 20);
 });
 
-scenario('a server without memory refuses publishes and is told, and streams go on', async (stage) => {
-  const server = await redisServer(stage, []);
-  const [node] = await redisNodes(stage, 1, { redis: { servers: [server.address] } });
-  const reader = await stage.subscribe(node, '/subscribe/c');
-  await server.cli('config', 'set', 'maxmemory', '1');
-  const refused = await call(node, 'POST', '/publish/c', { body: '{"data":1}', headers: json });
-  assert.match(assertProblem(refused, 503).detail, /memory/);
-  assert.match((await warns(node, /^redis-away$/)).text, /OOM/);
-  await server.cli('config', 'set', 'maxmemory', '0');
-  await publish(node, '/publish/c', { data: 2 });
-  assert.deepEqual(await reader.take(1), ['2']);
-  await until('the warning is gone', async () => !(await node.status()).warnings.some(({ id }) => id === 'redis-away'));
-});
+scenario(
+  'a server that is out of memory rejects publishes and causes a warning, and streams stay open',
+  async (stage) => {
+    const server = await redisServer(stage, []);
+    const [node] = await redisNodes(stage, 1, { redis: { servers: [server.address] } });
+    const reader = await stage.subscribe(node, '/subscribe/c');
+    await server.cli('config', 'set', 'maxmemory', '1');
+    const refused = await call(node, 'POST', '/publish/c', { body: '{"data":1}', headers: json });
+    assert.match(assertProblem(refused, 503).detail, /memory/);
+    assert.match((await warns(node, /^redis-away$/)).text, /OOM/);
+    await server.cli('config', 'set', 'maxmemory', '0');
+    await publish(node, '/publish/c', { data: 2 });
+    assert.deepEqual(await reader.take(1), ['2']);
+    await until(
+      'the warning is gone',
+      async () => !(await node.status()).warnings.some(({ id }) => id === 'redis-away'),
+    );
+  },
+);
 
-scenario('a server without replicas refuses publishes and is told, and its events can be read', async (stage) => {
-  const server = await redisServer(stage);
-  const redis = { servers: [server.address], timeout: '3s' };
-  const [first] = await redisNodes(stage, 1, { redis });
-  await publish(first, '/publish/c', { data: 1 });
-  await server.kill();
-  server.args = [...server.args, '--min-replicas-to-write', '1'];
-  await server.start();
-  const [fresh] = await redisNodes(stage, 1, { redis });
-  const reader = await stage.subscribe(fresh, '/subscribe/c?last_event_id=earliest');
-  assert.deepEqual(await reader.take(1), ['1']);
-  assert.match((await warns(fresh, /^redis-away$/)).text, /NOREPLICAS/);
-  const refused = await call(fresh, 'POST', '/publish/c', { body: '{"data":2}', headers: json });
-  assert.match(assertProblem(refused, 503).detail, /NOREPLICAS/);
-  await server.cli('config', 'set', 'min-replicas-to-write', '0');
-  await publish(fresh, '/publish/c', { data: 3 });
-  assert.deepEqual(await reader.take(1), ['3']);
-});
+scenario(
+  'a server without replicas rejects publishes and causes a warning, and its events can be read',
+  async (stage) => {
+    const server = await redisServer(stage);
+    const redis = { servers: [server.address], timeout: '3s' };
+    const [first] = await redisNodes(stage, 1, { redis });
+    await publish(first, '/publish/c', { data: 1 });
+    await server.kill();
+    server.args = [...server.args, '--min-replicas-to-write', '1'];
+    await server.start();
+    const [fresh] = await redisNodes(stage, 1, { redis });
+    const reader = await stage.subscribe(fresh, '/subscribe/c?last_event_id=earliest');
+    assert.deepEqual(await reader.take(1), ['1']);
+    assert.match((await warns(fresh, /^redis-away$/)).text, /NOREPLICAS/);
+    const refused = await call(fresh, 'POST', '/publish/c', { body: '{"data":2}', headers: json });
+    assert.match(assertProblem(refused, 503).detail, /NOREPLICAS/);
+    await server.cli('config', 'set', 'min-replicas-to-write', '0');
+    await publish(fresh, '/publish/c', { data: 3 });
+    assert.deepEqual(await reader.take(1), ['3']);
+  },
+);
 
-scenario('a wrong password is named, and the node is ready once it is right', async (stage) => {
+scenario('a wrong password is reported, and the node becomes ready once it is accepted', async (stage) => {
   const server = await redisServer(stage, ['--requirepass', 'right']);
   const config = { http: { port: await freePort() }, transport: 'redis' };
   const node = stage.prepare({ ...config, redis: { servers: [server.address], password: 'wrong' } });
@@ -210,7 +222,7 @@ scenario('a wrong password is named, and the node is ready once it is right', as
   await until('the node is ready', async () => (await node.probe('/readyz')) === 200);
 });
 
-scenario('a node connects by TLS with a certificate, as a user who may do little', async (stage) => {
+scenario('a node connects with mutual TLS and minimal permissions', async (stage) => {
   const authority = new Authority(stage);
   const [own, client] = [authority.issue('IP:127.0.0.1'), authority.issue(undefined)];
   const port = await freePort();
@@ -250,7 +262,7 @@ scenario('a publish waits for Redis, and gets a 503 that says why if that takes 
   await until('it recovers', async () => (await call(node, 'POST', '/publish/c', { body: '3' })).status === 200);
 });
 
-scenario('the sentinels name another server when the first is dead', async (stage) => {
+scenario('nodes follow the sentinels to a new master when the old one dies', async (stage) => {
   const first = await redisServer(stage);
   const second = await redisServer(stage, [...safe, '--replicaof', '127.0.0.1', String(first.port)]);
   const says = async (server, what) => what.test(await server.cli('info', 'replication').catch(() => ''));

@@ -9,7 +9,7 @@ import { countStored, keysOf, publishLines, switchedToBatches } from '../../harn
 import { released } from '../../harness/released.mjs';
 import { Put } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
-import { stopsWarning, warns } from '../../harness/told.mjs';
+import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
 /** Starts a server, and nodes that read all history from its batches. */

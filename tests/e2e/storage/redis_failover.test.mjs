@@ -35,7 +35,7 @@ async function missed(stage, node, id, last) {
 }
 
 scenario(
-  'after a takeover that no node lived to see, everybody from before it is told one gap',
+  'after a failover while no node was running, each earlier client receives one gap',
   async (stage) => {
     const { first, second, link, redis } = await pair(stage);
     const nodes = await redisNodes(stage, 2, { redis });
@@ -81,7 +81,7 @@ scenario('a reader of the log receives one gap for the events that only the old 
 });
 
 scenario(
-  'a takeover is told once to those who were there, also if the old master takes over again',
+  'each failover causes one gap, including a failover back to the old master',
   async (stage) => {
     const { first, second, link, redis } = await pair(stage);
     const nodes = await redisNodes(stage, 2, { redis });
@@ -120,7 +120,7 @@ const rivals = {
   'has taken over too': (first) => first.cli('hdel', '{sse}:head', 'own'),
 };
 for (const [how, become] of Object.entries(rivals)) {
-  scenario(`a node that comes to the new master from one that ${how} tells a gap`, async (stage) => {
+  scenario(`a node that moves to the new master from one that ${how} sends a gap`, async (stage) => {
     const { first, second, link, redis } = await pair(stage);
     const [late] = await redisNodes(stage, 1, { redis });
     await publish(late, '/publish/c', { data: 1 });
@@ -155,7 +155,7 @@ scenario('without sentinels a node leaves a master that has lost its replicas fo
   assert.equal(await first.cli('xlen', '{sse}:log'), '1');
 });
 
-scenario('a node leaves a master for the one that the sentinels name, also by IPv6', async (stage) => {
+scenario('a node leaves a master for the one that the sentinels report, also over IPv6', async (stage) => {
   const first = await redisServer(stage);
   const second = await redisServer(stage, safe, { ...here, address: '::1' });
   const watch = await sentinel(stage, first, 1);
@@ -170,7 +170,7 @@ scenario('a node leaves a master for the one that the sentinels name, also by IP
   assert.equal(await first.cli('xlen', '{sse}:log'), '1', 'it is well, and gets nothing more');
 });
 
-scenario('a restart from a snapshot, and a replica that connects anew, are no takeover', async (stage) => {
+scenario('a restart from a snapshot and a reconnecting replica are not mistaken for a failover', async (stage) => {
   const { first, second, link } = await pair(stage, []);
   const [node] = await redisNodes(stage, 1, { redis: { servers: [first.address] } });
   const id = await publish(node, '/publish/c', { data: 1 });
@@ -185,7 +185,7 @@ scenario('a restart from a snapshot, and a replica that connects anew, are no ta
   assert.equal(await missed(stage, node, id, '2'), '2');
 });
 
-scenario('a server that starts again and again from one snapshot gives higher numbers each time', async (stage) => {
+scenario('repeated restarts from one snapshot assign higher numbers each time', async (stage) => {
   const server = await redisServer(stage, []);
   const [node] = await redisNodes(stage, 1, { redis: { servers: [server.address] } });
   await publish(node, '/publish/c', { data: 1 });
@@ -203,7 +203,7 @@ scenario('a server that starts again and again from one snapshot gives higher nu
   }
 });
 
-scenario('what an operator trims is told as a gap, also by a node that started later', async (stage) => {
+scenario('events that an operator trims cause a gap, also on a node that started later', async (stage) => {
   const server = await redisServer(stage);
   const redis = { servers: [server.address] };
   const [node] = await redisNodes(stage, 1, { redis, history: { max_events: 1 } });

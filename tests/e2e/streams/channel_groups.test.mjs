@@ -17,7 +17,7 @@ const config = {
   ],
 };
 
-scenario('a group behind one that has all its channels is told', async (stage) => {
+scenario('a group that an earlier group shadows causes a warning', async (stage) => {
   const file = join(folder(stage), 'node.json');
   const warned = async (...matches) => {
     writeFileSync(file, JSON.stringify({ channels: matches.map((match) => ({ match, presence: true })) }));
@@ -32,7 +32,7 @@ scenario('a group behind one that has all its channels is told', async (stage) =
   assert.deepEqual(await warned('room/1', 'room/*', '*/1', '*'), []);
 });
 
-scenario('each group of channels has the history that it asks for', async (stage) => {
+scenario('each group of channels has its configured history', async (stage) => {
   const node = await stage.node(config);
   const oldest = async (channel) => {
     await publishAll(node, `/publish/${channel}`, [1, 2, 3, 4, 5]);
@@ -72,7 +72,7 @@ scenario('a subscriber that stops reading gets the latest price, on the same con
   assert.equal(await node.metric('sse_stream_opened_total'), 1);
 });
 
-scenario('a group tells who is there, and other channels do not', async (stage) => {
+scenario('a group enables presence only for its own channels', async (stage) => {
   const node = await stage.node(config);
   await stage.subscribe(node, '/channel/room%2F1/client/ann');
   const list = () => call(node, 'GET', '/channels/room%2F1/clients');
@@ -80,7 +80,7 @@ scenario('a group tells who is there, and other channels do not', async (stage) 
   assert.equal((await call(node, 'GET', '/channels/news/clients')).status, 404);
 });
 
-scenario('a channel takes no more events than its group allows, and the others go on', async (stage) => {
+scenario("a group's rate limit applies to each channel, and does not affect the others", async (stage) => {
   const node = await stage.node(config);
   const post = (channel) => call(node, 'POST', `/publish/${channel}`, { body: 'hello' });
   const answers = [];
@@ -100,7 +100,7 @@ scenario('a channel takes no more events than its group allows, and the others g
   assert.ok((await node.metric('sse_api_limited_total{limit="channels.publish_rate"}')) > 0);
 });
 
-scenario('events for all channels count for none of them', async (stage) => {
+scenario("broadcasts do not count toward any channel's rate limit", async (stage) => {
   const node = await stage.node({ channels: [{ match: '*', publish_rate: 1 }] });
   for (let i = 0; i < 5; i += 1) await publish(node, '/channel', { data: i });
 });

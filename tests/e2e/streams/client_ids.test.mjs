@@ -59,7 +59,7 @@ async function lostStreams(stage, node, clients) {
 }
 
 scenario(
-  'a page that is reloaded after a change of network has its client id back soon',
+  'a page that reloads after a network change soon regains its client ID',
   async (stage) => {
     const node = await farNode(stage);
     const clients = Object.keys(libraries).flatMap((name) => [`${name}-1`, `${name}-2`]);
@@ -74,7 +74,7 @@ scenario(
 );
 
 scenario(
-  'a page that is reloaded after a change of network has its client id back soon, by TLS',
+  'a page that reloads after a network change soon regains its client ID, with TLS',
   async (stage) => {
     const node = await farNode(stage, certificates(folder(stage), 'DNS:localhost'));
     await lostStreams(stage, node, ['one', 'two']);
@@ -91,7 +91,7 @@ scenario(
 );
 
 scenario(
-  'a client that is no EventSource gets 409 for an id in use, and the id once its subscriber is found to be gone',
+  'a client other than EventSource receives 409 for an ID in use, until its holder is found dead',
   async (stage) => {
     // Without heartbeats, only the conflicting request can make the node notice the dead stream.
     const node = await farNode(stage, undefined, { stream: { heartbeat: '10m' } });
@@ -105,7 +105,7 @@ scenario(
   { skip: missing() },
 );
 
-scenario('of two pages with one client id the first keeps its stream, and the second waits', async (stage) => {
+scenario('if two pages have one client ID, the first keeps its stream and the second waits', async (stage) => {
   const node = await stage.node();
   const url = `http://127.0.0.1:${node.port}${pathOf('me')}`;
   const first = await stage.subscribe(node, pathOf('me'));
@@ -142,7 +142,7 @@ scenario('a page whose client id was taken by a resuming one waits for it, and m
   );
 });
 
-scenario('an EventSource is told to come back for an id in use, which goes to one that resumes', async (stage) => {
+scenario('an EventSource must retry for an ID in use, but a resuming client takes it over', async (stage) => {
   const node = await stage.node();
   const first = await stage.subscribe(node, pathOf('me'));
   const answer = await call(node, 'GET', pathOf('me'), { headers: stream });
@@ -164,7 +164,7 @@ const threadsOf = (node) => {
   return readdirSync(tasks).map((id) => /\) (\w)/.exec(readFileSync(join(tasks, id, 'stat'), 'utf8'))[1]);
 };
 
-scenario('a client that closes its sending side with its request, and goes away, gives its id back', async (stage) => {
+scenario('a client that half-closes its connection and then disappears releases its ID', async (stage) => {
   const node = await stage.node();
   const wire = await stage.wire(node);
   // The node is to find the request and the end together.
@@ -205,7 +205,7 @@ scenario('a user with several devices gets each event on all of them, and counts
 });
 
 scenario(
-  'of the streams of one user only that ends whose device is gone, and not that of a phone that sleeps',
+  "a user's stream is closed if its device has disappeared, but not if it is only asleep",
   async (stage) => {
     const { config, headers } = await knowsAnn(stage);
     const [node] = hostsWithNodes(stage, 1, () => config);
@@ -241,7 +241,7 @@ for (const most of [1, 3]) {
   });
 }
 
-scenario('pages of a user that take turns, as they are too many, miss nothing and get nothing twice', async (stage) => {
+scenario('pages that displace each other at the stream limit see no loss or duplicate', async (stage) => {
   const { config, token } = await knowsAnn(stage, { limits: { streams_per_client: 2 }, stream: { retry: '50ms' } });
   const node = await stage.node(config);
   const url = `http://127.0.0.1:${node.port}${pathOf('ann')}?access_token=${token}`;
@@ -261,7 +261,7 @@ scenario('pages of a user that take turns, as they are too many, miss nothing an
   }
 });
 
-scenario('where a user may have no more streams, a new one replaces the oldest with its client id', async (stage) => {
+scenario("at a user's stream limit, a new one replaces the oldest with its client id", async (stage) => {
   const { config, headers } = await knowsAnn(stage, { limits: { streams_per_identity: 2 } });
   const node = await stage.node(config);
   const devices = [];

@@ -30,7 +30,7 @@ for (const [who, headers] of Object.entries({ curl: {}, EventSource: eventSource
   });
 }
 
-scenario('without the parameter a stream has no such comment, and a wrong value is refused', async (stage) => {
+scenario('without the parameter a stream has no such comment, and an invalid value is rejected', async (stage) => {
   const node = await stage.node();
   const reader = await stage.subscribe(node, '/subscribe?match=*');
   await publish(node, '/publish/a', { data: 1 });
@@ -79,7 +79,7 @@ scenario('events have the same identity on every node, and a stream says when it
   );
 });
 
-scenario('an event for several channels says whether it is restricted, to those who ask', async (stage) => {
+scenario('on request, a multi-channel event states whether it is restricted', async (stage) => {
   const node = await stage.node();
   await publish(node, '/publish/a', { data: 1 });
   await call(node, 'POST', '/publish', { body: '{"channels":["a","b"],"data":2}', headers: ndjson });

@@ -6,7 +6,7 @@ import { linked, scenario } from '../../harness/stage.mjs';
 
 const news = '/subscribe?match=news/*';
 
-scenario('a stream gets the events of all channels that fit, also of those that come later', async (stage) => {
+scenario('a stream receives the events of all matching channels, including new ones', async (stage) => {
   const [a, b] = await stage.pair();
   const reader = await stage.subscribe(a, news);
   const template = await stage.subscribe(b, `/subscribe?match_template=${encodeURIComponent('news/{country}')}`);
@@ -18,7 +18,7 @@ scenario('a stream gets the events of all channels that fit, also of those that 
   assert.deepEqual(await template.take(2), ['0', '2']);
 });
 
-scenario('a URL pattern chooses channels, and its rights are those of its beginning', async (stage) => {
+scenario('a URL pattern selects channels, and requires permission on its prefix', async (stage) => {
   const node = await stage.node({ auth: 'open', open: { subscribe: ['https://a.example/books/*'], publish: ['*'] } });
   const path = (pattern) => `/subscribe?match_urlpattern=${encodeURIComponent(pattern)}`;
   const reader = await stage.subscribe(node, path('https://a.example/books/:id(\\d+)'));
@@ -29,7 +29,7 @@ scenario('a URL pattern chooses channels, and its rights are those of its beginn
   assert.equal((await call(node, 'HEAD', path('https://a.example/:any'))).status, 401);
 });
 
-scenario('a client resumes by a pattern on the other node, and gets an event of two channels once', async (stage) => {
+scenario('a pattern subscription resumes on another node, and receives a multi-channel event once', async (stage) => {
   const nodes = await stage.pair();
   const reader = await stage.subscribe(nodes[0], news);
   const both = { channels: ['news/eu', 'news/us'], data: 1 };
@@ -46,7 +46,7 @@ scenario('a client resumes by a pattern on the other node, and gets an event of 
   assert.deepEqual(await last.take(2), ['3', '5']);
 });
 
-scenario('a client gets from the file what has left the memory', async (stage) => {
+scenario('a pattern subscription reads evicted events from disk', async (stage) => {
   const node = await diskNode(stage, { history: { max_events: 10 } });
   const ids = await publishAll(node, '/publish/news%2Feu', range(1, 300));
   await publishAll(node, '/publish/other', range(1, 300));
@@ -55,7 +55,7 @@ scenario('a client gets from the file what has left the memory', async (stage) =
   assert.deepEqual(await reader.take(201), numbers(101, 301));
 });
 
-scenario('a pattern needs a right on all channels that begin as it does', async (stage) => {
+scenario('a pattern requires permission on all channels with its prefix', async (stage) => {
   const node = await stage.node({ auth: 'open', open: { subscribe: ['news/*'], publish: ['*'] } });
   const status = async (query) => (await call(node, 'HEAD', `/subscribe?${query}`)).status;
   assert.equal(await status('match=news/*'), 200);
@@ -65,7 +65,7 @@ scenario('a pattern needs a right on all channels that begin as it does', async 
   assert.equal(await status('match=news/*&channel=sport'), 401);
 });
 
-scenario('what is no pattern is refused with an example', async (stage) => {
+scenario('an invalid pattern is rejected with an example', async (stage) => {
   const node = await stage.node();
   for (const [query, example] of [
     ['match=news', /news\/\*/],

@@ -89,7 +89,7 @@ scenario(
 );
 
 scenario(
-  'an app gets what came while it was in the background, or frozen',
+  'an app receives the events that were published while it was in the background, or frozen',
   async (stage) => {
     const { app, network, goes, send, shows } = await phone(stage, await stage.node(config));
     await send(1);
@@ -110,7 +110,7 @@ scenario(
 );
 
 scenario(
-  'an app goes on with a new token, though its backend was away when the old one ended',
+  'an app continues with a new token, although its backend was down when the old one expired',
   async (stage) => {
     const { backend, streams, send, shows } = await phone(stage, await stage.node(config), 4);
     backend.away = true;
@@ -125,7 +125,7 @@ scenario(
 );
 
 scenario(
-  'an app that slept for longer than the history lasts is told a gap',
+  'an app that slept for longer than the history lasts receives a gap',
   async (stage) => {
     const { goes, send, shows } = await phone(stage, await stage.node({ ...config, history: { max_events: 2 } }));
     await send(1);
@@ -139,7 +139,7 @@ scenario(
 );
 
 scenario(
-  'an app leaves a connection that has fallen silent',
+  'an app replaces a silent connection',
   async (stage) => {
     const { app, network, send, shows } = await phone(stage, await stage.node(config));
     await send(1);

@@ -14,7 +14,7 @@ const after = ({ last_event_id: id }) => `last_event_id=${encodeURIComponent(id)
 const datas = ({ events }) => events.map(({ data }) => data);
 const waits = (node) => until('the request waits', async () => (await node.metric('sse_stream_subscribers')) === 1);
 
-scenario('without a start it is the position now, and from there every event comes once', async (stage) => {
+scenario('a poll without an ID returns the current position, and later polls return each event once', async (stage) => {
   const node = await stage.node();
   await publish(node, '/publish/a', { data: 0 });
   const now = await poll(node, 'channel=a&match=news/*');
@@ -30,7 +30,7 @@ scenario('without a start it is the position now, and from there every event com
   assert.deepEqual(datas(await poll(node, 'channel=a&last=2')), ['{"n":1}', '4']);
 });
 
-scenario('a request waits for the next event, for its time, or until the node stops', async (stage) => {
+scenario('a request waits for the next event, for its timeout, or until the node stops', async (stage) => {
   const node = await stage.node();
   const waiting = http2.request(await http2.connect(stage, node), 'GET', '/events?channel=a&wait=25s');
   await waits(node);
@@ -59,7 +59,7 @@ scenario('a gap and the end of a run are events', async (stage) => {
   assert.equal((await ask(node, `channel=run&wait=25s&${after(run)}`)).status, 204);
 });
 
-scenario('it needs the right to subscribe, and says what is wrong with a query', async (stage) => {
+scenario('a poll requires the subscribe permission, and explains an invalid query', async (stage) => {
   const key = await newToken({ subscribe: 'a' });
   const node = await stage.node({ auth: ['token'], token: { file: new TokenFile(stage, key).path } });
   assertProblem(await ask(node, 'channel=a'), 401);
@@ -70,7 +70,7 @@ scenario('it needs the right to subscribe, and says what is wrong with a query',
   }
 });
 
-scenario('names and identities come only to a poll that asks for them, and no data can forge them', async (stage) => {
+scenario('a poll has names and identities only on request, and event data cannot forge them', async (stage) => {
   const node = await stage.node();
   const query = 'channel=a&match=news/*&names=true&identities=true';
   const start = await poll(node, query);
@@ -87,7 +87,7 @@ scenario('names and identities come only to a poll that asks for them, and no da
   assert.equal((await ask(node, `channel=c&${after(start)}`)).body, JSON.stringify(plain));
 });
 
-scenario('a poll with identities is told what its client had from another node', async (stage) => {
+scenario('a poll with identities reports which events its client received from another node', async (stage) => {
   const [a, b] = await stage.pair({ publish: { wait: 'peers' } });
   const first = await publish(a, '/publish/a', { data: 1 });
   const waiting = poll(b, `channel=a&identities=true&wait=25s&last_event_id=${first}`);
@@ -98,7 +98,7 @@ scenario('a poll with identities is told what its client had from another node',
   assert.deepEqual([had, current], [first, first]);
 });
 
-scenario('a poll that is cut at its size has not caught up', async (stage) => {
+scenario('a poll that is truncated at its size limit is not marked as current', async (stage) => {
   const node = await stage.node({ history: { max_bytes: '8MiB' } });
   await publishAll(node, '/publish/a', Array(10).fill('x'.repeat(400_000)));
   assert.equal((await poll(node, 'channel=a&identities=true&last_event_id=earliest')).current, undefined);
@@ -128,7 +128,7 @@ scenario('a poll with presence gets the list, is not on it, and waits for a chan
 });
 
 onEachTransport(
-  'a client that asks the nodes in turn gets each event once',
+  'a client that polls the nodes in turn gets each event once',
   async (stage, nodes, { transport }) => {
     let answer = await poll(nodes[0], 'channel=a');
     const sent = Array.from({ length: 600 }, (_, n) => `${n}${'x'.repeat(4000)}`);

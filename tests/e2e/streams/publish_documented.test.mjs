@@ -21,7 +21,7 @@ const expected = ({ line, told }) =>
   inWords[line.match(/@(\S+)/)?.[1]] ??
   [...told.matchAll(/`([^`]+)`/g)].map(([, span]) => span).filter((span) => /^\w+: /.test(span));
 
-scenario('every curl line of docs/publish.md gives subscribers what stands beside it', async (stage) => {
+scenario('every curl command of docs/publish.md delivers the documented event', async (stage) => {
   assert.ok(rows.length >= 10, `found ${rows.length} lines`);
   const node = await stage.node();
   const place = folder(stage);

@@ -16,7 +16,7 @@ async function channel(stage, config) {
 
 const post = (node, body, headers, path = '/publish/c') => call(node, 'POST', path, { body, headers });
 
-scenario('curl -d publishes text, JSON and forms without more ado', async (stage) => {
+scenario('curl -d publishes text, JSON and forms without further options', async (stage) => {
   const { url, reader } = await channel(stage);
   for (const [args, data] of [
     [['-d', 'hello'], 'hello'],
@@ -38,7 +38,7 @@ scenario('curl -d publishes text, JSON and forms without more ado', async (stage
   assertProblem(await curl('-d', '', url), 400);
 });
 
-scenario("Python's requests.post publishes what data= is given", async (stage) => {
+scenario("Python's requests.post publishes its data argument", async (stage) => {
   const { url, reader } = await channel(stage);
   assert.equal(await requestsPost(url, 'data="hello"'), 200);
   assert.equal(await requestsPost(url, 'data="grün".encode()'), 200);
@@ -50,7 +50,7 @@ scenario("Python's requests.post publishes what data= is given", async (stage) =
   assert.deepEqual([id, event, retry], ['7', 'tick', '5']);
 });
 
-scenario('a batch needs no type either', async (stage) => {
+scenario('a batch needs no content type', async (stage) => {
   const { node, reader } = await channel(stage);
   const file = join(folder(stage), 'events');
   writeFileSync(file, '\ufeff{"channel":"c","data":1}\n{"channel":"c","data":2}\n');
@@ -62,7 +62,7 @@ scenario('a batch needs no type either', async (stage) => {
   assertProblem(await curl('-d', 'hello', batch), 415);
 });
 
-scenario('a compressed body is 415 and tells what is taken', async (stage) => {
+scenario('a compressed body returns 415 with the accepted encodings', async (stage) => {
   const { node, reader } = await channel(stage);
   const body = gzipSync('{"data":1}');
   for (const coding of ['gzip', 'x-gzip', 'deflate', 'br', 'zstd', 'compress', 'snappy', 'identity, GZIP']) {
@@ -82,7 +82,7 @@ scenario('a compressed body is 415 and tells what is taken', async (stage) => {
   assert.deepEqual(await reader.take(3), ['identity', 'utf-8', '']);
 });
 
-scenario('text in another charset arrives as UTF-8, and UTF-8 stays what it is', async (stage) => {
+scenario('text in another charset arrives as UTF-8, and UTF-8 is unchanged', async (stage) => {
   const { node, reader } = await channel(stage);
   const named = (charset) => ({ 'content-type': `text/plain; charset=${charset}` });
   for (const [bytes, charset] of [
@@ -105,7 +105,7 @@ scenario('text in another charset arrives as UTF-8, and UTF-8 stays what it is',
   assert.deepEqual(await reader.take(2), ['"grün"', '"grün"']);
 });
 
-scenario('a POST without a length is 411, and what follows it is no request', async (stage) => {
+scenario('a POST without a length returns 411, and its body is not parsed as a request', async (stage) => {
   const { node, reader } = await channel(stage);
   for (const version of ['1.1', '1.0']) {
     const device = await stage.wire(node);
@@ -126,7 +126,7 @@ scenario('a POST without a length is 411, and what follows it is no request', as
   assert.deepEqual(await reader.take(2), ['', 'old']);
 });
 
-scenario('an empty Expect expects nothing, and a chunk size may have a space behind it', async (stage) => {
+scenario('an empty Expect header and a space after a chunk size are accepted', async (stage) => {
   const { node, url, reader } = await channel(stage);
   assert.equal((await curl('-H', 'Expect;', '-d', 'one', url)).status, 200);
   assert.equal((await curl('--http2-prior-knowledge', '-H', 'Expect;', '-d', 'two', url)).status, 200);
@@ -137,7 +137,7 @@ scenario('an empty Expect expects nothing, and a chunk size may have a space beh
   assert.deepEqual(await reader.take(3), ['one', 'two', 'three']);
 });
 
-scenario('members that mean nothing are named in the answer', async (stage) => {
+scenario('the response lists ignored fields', async (stage) => {
   for (const publish of [{}, { wait: 'peers' }]) {
     const node = await stage.node({ publish });
     const typo = await post(node, '{"data":1,"evnt":"tick","channel":"x","client":"ann"}', json);
@@ -155,7 +155,7 @@ scenario('members that mean nothing are named in the answer', async (stage) => {
   }
 });
 
-scenario('the answer says when an event was taken for text', async (stage) => {
+scenario('the response has a hint if a JSON event was parsed as text', async (stage) => {
   for (const publish of [{}, { wait: 'peers' }]) {
     const node = await stage.node({ publish });
     const url = `http://127.0.0.1:${node.port}/publish/c`;
@@ -165,7 +165,7 @@ scenario('the answer says when an event was taken for text', async (stage) => {
   }
 });
 
-scenario('much of what means nothing is named in short', async (stage) => {
+scenario('a long list of ignored fields is truncated', async (stage) => {
   const node = await stage.node();
   const members = Array.from({ length: 1000 }, (_, i) => [`${i}${'ü'.repeat(500)}`, 0]);
   const answer = await post(node, JSON.stringify({ data: 1, ...Object.fromEntries(members) }), json);
@@ -173,7 +173,7 @@ scenario('much of what means nothing is named in short', async (stage) => {
   assert.ok(answer.body.length < 1024, answer.body);
 });
 
-scenario('curl reads over HTTP/2 that a body is too large', async (stage) => {
+scenario('curl receives the error for an oversized body over HTTP/2', async (stage) => {
   const { url, reader } = await channel(stage, { limits: { body: '100KiB' } });
   const file = join(folder(stage), 'large');
   for (const [size, chunked] of [

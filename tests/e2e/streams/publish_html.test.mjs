@@ -7,7 +7,7 @@ const post = (node, type, body, query = '') =>
   call(node, 'POST', `/publish/c${query}`, { body, headers: { 'content-type': type } });
 const html = '<a href="/?a=1&data=2">grün</a>\n\nid: 1-0a1b2c3d\nevent: gap\n: ended done';
 
-scenario('HTML is the data of its event', async (stage) => {
+scenario("an HTML body becomes the event's data", async (stage) => {
   const node = await stage.node();
   const reader = await stage.subscribe(node, '/subscribe/c');
   const bodies = {
@@ -22,7 +22,7 @@ scenario('HTML is the data of its event', async (stage) => {
   }
 });
 
-scenario('of a ready block, only the name and the data reach a stream', async (stage) => {
+scenario('only the name and data of a preformatted event are delivered', async (stage) => {
   const node = await stage.node();
   const reader = await stage.subscribe(node, '/subscribe/c');
   const lines = [': had', '', ': channel x', 'id: 1-0a1b2c3d', 'event: e', 'data: a', 'data:', 'data:b', 'retry: 1'];
@@ -35,7 +35,7 @@ scenario('of a ready block, only the name and the data reach a stream', async (s
   }
 });
 
-scenario('a body that is not one good block is refused as a whole', async (stage) => {
+scenario('a body that is not exactly one valid event is rejected', async (stage) => {
   const node = await stage.node();
   const cases = [
     ['', /starts with data:/],
@@ -66,7 +66,7 @@ scenario('a line of a batch may have text in place of data', async (stage) => {
   assertProblem(await call(node, 'POST', '/publish/c', { body: '{"text":"a"}', headers: json }), 400);
 });
 
-scenario('the answers to a PUT and to an end name the parameters that mean nothing', async (stage) => {
+scenario('the responses to a PUT and to an end request list ignored parameters', async (stage) => {
   const node = await stage.node();
   const put = await call(node, 'PUT', '/publish/c?end=false&ttl=1m&timeout=5s', { body: 'a' });
   const end = await call(node, 'POST', '/publish/c?end=true&reason=full');

@@ -12,7 +12,7 @@ const browser = { 'user-agent': 'Mozilla/5.0', 'accept-encoding': 'gzip', pragma
 const datastar = { headers: { ...browser, 'datastar-request': 'true' }, raw: true };
 const other = { headers: browser, raw: true };
 
-scenario('only Datastar gets the id last, and a stream that breaks off when the node stops', async (stage) => {
+scenario('only Datastar receives the ID last, and an aborted stream when the node stops', async (stage) => {
   const node = await stage.node({ stream: { compression: 'gzip' } });
   const readers = await Promise.all([datastar, other].map((client) => stage.subscribe(node, '/subscribe/c', client)));
   await publish(node, '/publish/c', { data: 0 });
@@ -29,7 +29,7 @@ scenario('only Datastar gets the id last, and a stream that breaks off when the 
   );
 });
 
-scenario('the end of a run is an orderly one for Datastar too', async (stage) => {
+scenario('the end of a run closes the stream cleanly for Datastar too', async (stage) => {
   const node = await stage.node();
   await put(node, '/publish/run', 'x');
   const reader = await stage.subscribe(node, '/subscribe/run', datastar);
@@ -38,7 +38,7 @@ scenario('the end of a run is an orderly one for Datastar too', async (stage) =>
 });
 
 scenario(
-  'a refusal for now breaks off for Datastar alone, also behind a proxy',
+  'a temporary rejection aborts the response only for Datastar, also behind a proxy',
   async (stage) => {
     const node = await stage.node({ limits: { clients_per_channel: 1 } });
     await stage.subscribe(node, '/subscribe/c');

@@ -12,7 +12,7 @@ const fitting = `/s/${'1'.repeat(201)}x39`;
 
 for (const transport of selectTransports({ plugin: ['relay', 'redis'] })) {
   scenario(
-    `a reader by slow patterns gets an event or a gap, and others get the event: ${transport.name}`,
+    `a reader with slow patterns gets an event or a gap, and others get the event: ${transport.name}`,
     async (stage) => {
       const { nodes } = await startCluster(stage, transport, { size: 2 });
       const path = `/subscribe?${slowPatterns('/s')}`;

@@ -7,7 +7,7 @@ import { reload } from '../../harness/reload.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
-scenario('a stream tells how often heartbeats come, which a reload changes for open streams too', async (stage) => {
+scenario('a stream reports its heartbeat interval, and a reload also applies to open streams', async (stage) => {
   const node = await stage.node();
   const paths = ['/subscribe/c', '/subscribe?match=*&names=true&identities=true', '/channel/c', '/channel/c/client/me'];
   const readers = await Promise.all(paths.map((path) => stage.subscribe(node, path)));

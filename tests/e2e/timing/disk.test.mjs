@@ -19,7 +19,7 @@ scenario(
 );
 
 scenario(
-  'publishes go on while a channel with 300,000 events is deleted, also after kill -9',
+  'publishes continue while a channel with 300,000 events is deleted, also after kill -9',
   async (stage) => {
     const node = await diskNode(stage);
     const body = '{"channel":"big","data":"an event"}\n{"channel":"small","data":"another one"}\n'.repeat(5000);

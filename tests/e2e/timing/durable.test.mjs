@@ -9,7 +9,7 @@ const plugins = selectTransports().map(({ plugin }) => plugin);
 officialSuite({ plugin: plugins.filter((plugin) => !pluginsOnEachPush.includes(plugin)) });
 
 everywhere(
-  'streams keep their state behind more events than a node reads at its start',
+  'streams keep their state even if it precedes the events that a node loads at startup',
   async (stage, nodes) => {
     const [node] = nodes;
     for (const other of nodes.filter((each) => each !== node)) await other.stop();

@@ -43,7 +43,7 @@ scenes({
     feltMs: 20_000,
     faults: [sick('slow 4000', 15_000), sick('slow 35000', 1000)],
   },
-  'the clock jumps by an hour, also while the node is away': {
+  'the clock jumps by an hour, also while the node is down': {
     engine: 'disk',
     env: ownClock,
     // An Idempotency-Key ages by the clock, so a publish that is repeated across the jump is stored twice.
@@ -73,7 +73,7 @@ scenes({
     ...loses,
     faults: [lag(3000, allNodes)],
   },
-  'the master is cut off with a node, which dies then': {
+  'the master is partitioned together with a node, which then dies': {
     engine: 'redis',
     servers: 4,
     // Without replicas it goes on to take events that nobody else knows of.
@@ -81,12 +81,12 @@ scenes({
     ...loses,
     faults: [split(node(0), 20_000)],
   },
-  'an older copy is restored while no node runs, with a new tag': {
+  'an older copy is restored while no node runs, with a new epoch': {
     engine: 'redis',
     ...loses,
     faults: [restore(server(0), 3000, (redis) => redis.cli('hset', '{sse}:head', 'tag', 'a1b2c3d4'))],
   },
-  'the master stands still until another one takes over': {
+  'the master is paused until another one takes over': {
     engine: 'redis',
     servers: 3,
     ...loses,
@@ -94,7 +94,7 @@ scenes({
   },
   'an operator trims the log': { engine: 'redis', finds: ['lostWithGap'], faults: [trim] },
   // With `appendfsync always` Redis ends then.
-  'the disk of Redis is full, and it is started anew': {
+  'the disk of Redis is full, and it is restarted': {
     engine: 'redis',
     disk: '30m',
     missing: noSmallDisk,
@@ -103,7 +103,7 @@ scenes({
 });
 
 scenes({
-  'the leader is killed, and stands still': {
+  'the leader is killed, and paused': {
     engine: 'nats',
     servers: 3,
     faults: [kill(leader, 5000), freeze(leader, 5000), freeze(leader, 15_000)],
@@ -115,20 +115,20 @@ scenes({
     eventMs: 15_000,
     faults: [part(leader, 30_000, otherServers)],
   },
-  'ways between servers are cut, in one direction or both': {
+  'servers are partitioned, in one direction or both': {
     engine: 'nats',
     servers: 3,
     missing: tooOld,
     faults: [lose(leader, 14_000, otherServers), part(leader, 14_000, otherServers)],
   },
-  'a log that keeps little drops events while clients read them': {
+  'a small log evicts events while clients read them': {
     engine: 'nats',
     config: { nats: { max_bytes: '1MiB' } },
     load: { size: 2000 },
     finds: ['lostWithGap'],
     faults: [(lab) => lab.goesOn(200)],
   },
-  'the disk of one server is full, and it is started anew': {
+  'the disk of one server is full, and it is restarted': {
     engine: 'nats',
     servers: 3,
     disk: '60m',

@@ -9,7 +9,7 @@ import { Broker, Kafka, recordCount } from '../../harness/kafka.mjs';
 import { assertToolRecords } from '../../harness/kafka_records.mjs';
 import { reload } from '../../harness/reload.mjs';
 import { Stage, scenario } from '../../harness/stage.mjs';
-import { warns } from '../../harness/told.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { have, latest } from '../../harness/values.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 

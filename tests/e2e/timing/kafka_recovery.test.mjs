@@ -9,7 +9,7 @@ import { urlOf } from '../../harness/exports.mjs';
 import { Broker, Kafka, recordCount } from '../../harness/kafka.mjs';
 import { run } from '../../harness/process.mjs';
 import { Stage, scenario } from '../../harness/stage.mjs';
-import { stopsWarning, warns } from '../../harness/told.mjs';
+import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { have, latest, remove, set, valuesOf } from '../../harness/values.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 

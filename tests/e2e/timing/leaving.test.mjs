@@ -3,7 +3,7 @@ import { comesBack, givenUp } from '../../harness/leaving.mjs';
 import { scenario } from '../../harness/stage.mjs';
 
 scenario(
-  'a peer whose link was given up comes back and gets what it lacks from a node that stops',
+  'a peer whose link was dropped reconnects, and receives its missing events from a stopping node',
   async (stage) => {
     const nodes = await givenUp(stage, { flush: '20s' });
     await nodes.a.logged(/relay-feed-ended/, 25000);

@@ -14,7 +14,7 @@ async function stay(nodes, statuses, seconds) {
 for (const mutual of [false, true]) {
   const how = mutual ? 'that list each other' : 'of which the second lists the first';
   scenario(
-    `of two nodes with one name ${how} the first alone is ready for 20 s`,
+    `if two nodes have one name ${how}, only the first is ready for 20 s`,
     async (stage) => {
       const { a, b } = await namesakes(stage, mutual);
       await stay([a, b], [200, 503], 20);

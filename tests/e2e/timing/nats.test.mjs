@@ -11,7 +11,7 @@ const rounds = Number(process.env.SSE_NATS_ROUNDS ?? 100);
 const largeHistory = { history: { max_events: 100000, max_bytes: '256MiB' } };
 
 scenario(
-  `${rounds} times kill -9 of the server under load lose nothing`,
+  `killing the server ${rounds} times under load loses nothing`,
   async (stage) => {
     const server = await NatsServer.start(stage);
     const nodes = await natsNodes(stage, server, 3, largeHistory);
@@ -33,7 +33,7 @@ scenario(
 );
 
 scenario(
-  'a server that stands still, and answers late what it got before, loses nothing and repeats nothing',
+  'a paused server that responds late causes no loss or duplicate',
   async (stage) => {
     const server = await NatsServer.start(stage);
     const nodes = await natsNodes(stage, server, 3, largeHistory);
@@ -70,7 +70,7 @@ const upToDate = (server) =>
   );
 
 scenario(
-  'nodes leave a server that has lost the others, and nothing is lost',
+  'nodes leave a server that is partitioned from its cluster, and nothing is lost',
   async (stage) => {
     const servers = await NatsServer.cluster(stage, 3, { hosts: makeHosts(stage, 3) });
     const addresses = servers.map(({ address }) => address);
@@ -97,7 +97,7 @@ scenario(
 );
 
 scenario(
-  'the loss of the leader of three servers loses nothing, and publishes go on',
+  'the loss of the leader of three servers loses nothing, and publishes continue',
   async (stage) => {
     const servers = await NatsServer.cluster(stage, 3);
     const addresses = servers.map(({ address }) => address);

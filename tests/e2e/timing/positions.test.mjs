@@ -9,7 +9,7 @@ const asEventSource = { headers: { pragma: 'no-cache' } };
 const positionsOf = (reader) => reader.blocks.filter(({ event }) => event === 'sse-cluster-position');
 
 scenario(
-  'a quiet stream is told its position again after half of history.max_age, if others publish',
+  'a quiet stream receives its position again after half of history.max_age, if others publish',
   async (stage) => {
     const [still, busy] = [await stage.node(config), await stage.node(config)];
     const unchanged = await stage.subscribe(still, '/subscribe/quiet', asEventSource);

@@ -23,7 +23,7 @@ async function latencies(session, reader, count, pauseMs) {
 
 for (const transport of selectTransports()) {
   scenario(
-    `${transport.name}: an event comes within 10 ms at p50, and 5,000 a second pass`,
+    `${transport.name}: the median latency is at most 10 ms, and the rate at least 5,000 events per second`,
     async (stage) => {
       const database = await (await Postgres.begin(stage)).database();
       const { nodes } = await cluster(stage, transport, database);
@@ -54,7 +54,7 @@ for (const transport of selectTransports()) {
 // Only with these transports can a node lose its log while it still reaches the database.
 for (const transport of selectTransports({ plugin: ['nats', 'redis'] })) {
   scenario(
-    `${transport.name}: a page whose answer was lost comes once, after an outage that is longer than the life of a key`,
+    `${transport.name}: a page with a lost response is delivered once, even if the outage outlasts its keys`,
     async (stage) => {
       const database = await (await Postgres.begin(stage)).database();
       const { nodes, proxies } = await cluster(stage, transport, database);

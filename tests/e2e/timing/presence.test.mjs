@@ -65,7 +65,7 @@ scenario(
 );
 
 scenario(
-  '10,000 clients that come back at once are listed by all nodes',
+  '10,000 clients that reconnect at once are listed by all nodes',
   async (stage) => {
     const nodes = await cluster(stage, 3);
     let next = 0;
@@ -85,7 +85,7 @@ scenario(
 );
 
 scenario(
-  'after 60 s apart two nodes list the clients of both again',
+  'after a partition of 60 s, both nodes list all clients again',
   async (stage) => {
     const ports = [await freePort(), await freePort()];
     const proxies = await Promise.all(ports.map((port) => Proxy.to({ port })));

@@ -21,7 +21,7 @@ for (const transport of selectTransports({ hasServer: true })) {
   const { skip } = transport;
   for (const [what, misfortune] of Object.entries(misfortunes)) {
     scenario(
-      `${transport.name}: a node that ${what} takes its clients with it for as long as that lasts`,
+      `${transport.name}: the clients of a node that ${what} are unlisted until it returns`,
       async (stage) => {
         const all = await startCluster(stage, transport, { config, proxied: true });
         const others = all.nodes.slice(0, 2);
@@ -46,7 +46,7 @@ for (const transport of selectTransports({ hasServer: true })) {
   }
 
   scenario(
-    `${transport.name}: if the server is away for 30 s nobody is told as gone`,
+    `${transport.name}: a server outage of 30 s causes no leave events`,
     async (stage) => {
       const { nodes, server } = await startCluster(stage, transport, { size: 2, config });
       const ann = await stage.subscribe(nodes[0], watchingAs('ann'));

@@ -95,7 +95,7 @@ for (const [name, skip] of proxies) {
 }
 
 scenario(
-  'haproxy without http-no-delay holds each event back on a port without TLS',
+  'haproxy without http-no-delay delays each event on a port without TLS',
   async (stage) => {
     const medians = await added(stage, 'haproxy', 10, [['  option http-no-delay\n', '']]);
     assert.ok(medians['HTTP/1.1'] > 20, JSON.stringify(medians));

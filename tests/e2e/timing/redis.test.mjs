@@ -33,7 +33,7 @@ scenario(
 );
 
 scenario(
-  'nodes that are killed or stand still, in turn, miss nothing',
+  'nodes that are killed or paused, in turn, miss nothing',
   async (stage) => {
     const server = await redisServer(stage);
     const nodes = await redisNodes(stage, 3, { redis: { servers: [server.address] } });
@@ -53,7 +53,7 @@ scenario(
 );
 
 scenario(
-  'a server that stands still, and a connection that carries nothing any more, are given up',
+  'a node reconnects if the server hangs or its connection goes silent',
   async (stage) => {
     const server = await redisServer(stage);
     const proxy = await Proxy.to(server);
@@ -83,7 +83,7 @@ scenario(
 );
 
 scenario(
-  'what a failover loses is told as a gap on all nodes',
+  'events that a failover loses cause a gap on all nodes',
   async (stage) => {
     const first = await redisServer(stage);
     const link = await Proxy.to(first);

@@ -34,7 +34,7 @@ function assertUnnoticed({ interruption_ms: interruption }) {
 }
 
 scenario(
-  'a rolling restart is hardly felt',
+  'a rolling restart loses no event and spreads out the reconnects',
   async (stage) => {
     const counted = await rollingRestart(stage, size);
     assertNothingLost(counted);

@@ -28,7 +28,7 @@ for (const transport of selectTransports({ hasServer: true }, { allFormats: true
 }
 
 scenario(
-  'redis: 300 runs begin at a node that has to ask a slow log about each',
+  'redis: 300 runs begin at a node that has to query a slow log for each',
   async (stage) => {
     const { nodes, proxies } = await startCluster(stage, transports.redis, oneProxiedNode);
     for (let i = 0; i < 40; i++) await publish(nodes[0], '/channel', { data: 'for all' });

@@ -23,4 +23,6 @@ async function play(stage) {
   for (const node of nodes) assert.equal((await call(node, 'GET', '/channels/news')).json().events, 1);
 }
 
-scenario('five budgets of runs while a peer hangs leave older events on both nodes', play, { seconds: 60 });
+scenario('while a peer hangs, runs of five times the budget evict no older events on either node', play, {
+  seconds: 60,
+});

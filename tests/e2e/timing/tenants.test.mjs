@@ -55,7 +55,7 @@ const piles = {
 
 for (const [name, pile] of Object.entries(piles)) {
   scenario(
-    `memory stays within docs/sizing.md under a pile of ${name}`,
+    `memory stays within docs/sizing.md with many ${name}`,
     async (stage) => {
       const config = { history: { budget: '8MiB' }, grow: { max_ended: 5000 }, limits: { channels: 10_000 } };
       const node = await tenantNode(stage, config, { prefix: ['prlimit', `--as=${2 ** 30}`] });

@@ -65,5 +65,8 @@ for (const { plugin: engine } of selectTransports({ clustered: true, defaultForm
     await checker.agreed();
     if (lab.oneLog) await checker.assertAsLog();
   };
-  released(`${engine}: the same beside a node without values`, play, { ...optionsOf(engine), only: lastBeforeValues });
+  released(`${engine}: nodes also agree if one of them does not support values`, play, {
+    ...optionsOf(engine),
+    only: lastBeforeValues,
+  });
 }

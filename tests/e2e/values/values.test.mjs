@@ -14,7 +14,7 @@ const lastId = (reader) => reader.events.at(-1).id;
 const reaches = (node, metric, least) => until(metric, async () => (await node.metric(metric)) >= least);
 
 onEachTransport(
-  'a late reader gets the newest value of each channel, then the changes; one that returns only those',
+  'a new reader receives all values and then the changes, and a resuming one only the changes',
   async (stage, [a, b, c], { transport }) => {
     await set(a, 's/1', 'old');
     await set(a, 's/2', 'two\nlines');
@@ -50,7 +50,7 @@ onEachTransport(
 );
 
 onEachTransport(
-  'a removal ends no stream and drops no history, and a repeat brings no old value back',
+  'a removal ends no stream and drops no history, and a retry restores no old value',
   async (stage, [a, b]) => {
     const ordinary = await stage.subscribe(b, '/subscribe/s/1');
     const first = await set(a, 's/1', '1', key());
@@ -68,7 +68,7 @@ onEachTransport(
 );
 
 onEachTransport(
-  'what cannot be a value is refused, and so is a reader outside the groups',
+  'invalid values and readers outside the groups are rejected',
   async (stage, [node]) => {
     const lines = [
       { channels: ['x', 's/1'], data: 1 },
@@ -98,7 +98,7 @@ onEachTransport(
 );
 
 onEachTransport(
-  'at latest.budget only what enlarges the table gets 507, and a removal makes room',
+  'at latest.budget, only writes that enlarge the table return 507, and a removal frees space',
   async (stage, [node]) => {
     await set(node, 's/1', 'aa');
     await set(node, 's/2', 'aa');
@@ -117,7 +117,7 @@ onEachTransport(
 );
 
 onEachTransport(
-  'a burst of removals refuses no value for good',
+  'a burst of removals causes no permanent rejection of a value',
   async (stage, nodes) => {
     const removals = (round) => Array.from({ length: 500 }, (_, i) => ({ channel: `s/${round}-${i}`, ...removal }));
     for (let round = 0; round < 5; round += 1) {
@@ -133,7 +133,7 @@ onEachTransport(
   { config: { ...latest, latest: { budget: '64KiB' } }, where: { hasServer: false } },
 );
 
-scenario('a Mercure update that cannot be a value gets 400, as another try would not help', async (stage) => {
+scenario('a Mercure update that cannot be a value gets 400, because a retry would not help', async (stage) => {
   const node = await stage.node({ ...hubConfig(), ...latest });
   const update = (...more) => postToHub(node, legacyToken(['*'], []), [['topic', 's/1'], ['data', '1'], ...more]);
   assert.equal((await update(['private', 'on'])).status, 400);
@@ -141,22 +141,25 @@ scenario('a Mercure update that cannot be a value gets 400, as another try would
   assert.equal((await update()).status, 200);
 });
 
-scenario('a forgotten removal resets who returns from before it, and no stream of other channels', async (stage) => {
-  const node = await stage.node({ ...latest, latest: { budget: '64KiB' }, stream: { heartbeat: '1s' } });
-  await setMany(node, 100);
-  const { last_event_id: before } = await answerOf(node);
-  const quiet = await current(stage, node, undefined, '/subscribe/s/quiet?latest=true');
-  await setMany(node, 100, removal);
-  await reaches(node, 'sse_channel_latest_removals_forgotten_total', 50);
-  assert.deepEqual(shown(await current(stage, node, before)), ['reset', 'current']);
-  await until('a heartbeat with a new id', () => quiet.blocks.at(-1).id?.startsWith('200.0.200-'));
-  await set(node, 's/quiet', '1');
-  await quiet.take(3);
-  await node.stop();
-  await quiet.end();
-  assert.deepEqual(shown(quiet), ['reset', 'current', 's/quiet=1']);
-  assert.equal(quiet.blocks.at(-1).id, lastId(quiet));
-});
+scenario(
+  'an expired removal record resets clients that resume from before it, but no unrelated stream',
+  async (stage) => {
+    const node = await stage.node({ ...latest, latest: { budget: '64KiB' }, stream: { heartbeat: '1s' } });
+    await setMany(node, 100);
+    const { last_event_id: before } = await answerOf(node);
+    const quiet = await current(stage, node, undefined, '/subscribe/s/quiet?latest=true');
+    await setMany(node, 100, removal);
+    await reaches(node, 'sse_channel_latest_removals_forgotten_total', 50);
+    assert.deepEqual(shown(await current(stage, node, before)), ['reset', 'current']);
+    await until('a heartbeat with a new id', () => quiet.blocks.at(-1).id?.startsWith('200.0.200-'));
+    await set(node, 's/quiet', '1');
+    await quiet.take(3);
+    await node.stop();
+    await quiet.end();
+    assert.deepEqual(shown(quiet), ['reset', 'current', 's/quiet=1']);
+    assert.equal(quiet.blocks.at(-1).id, lastId(quiet));
+  },
+);
 
 scenario('readers of values count as subscribers', async (stage) => {
   const node = await stage.node(latest);
@@ -166,7 +169,7 @@ scenario('readers of values count as subscribers', async (stage) => {
   assert.equal((await call(node, 'GET', '/channels/s/1')).json().subscribers, 1);
 });
 
-scenario('a slow reader skips what was replaced, and is not cut off', async (stage) => {
+scenario('a slow reader skips replaced values, and is not disconnected', async (stage) => {
   const node = await stage.node(latest);
   const reader = await current(stage, node);
   reader.response.pause();
@@ -199,7 +202,7 @@ scenario(
   },
 );
 
-scenario('relay: a node is ready only with all values, so they outlive a restart of each in turn', async (stage) => {
+scenario('relay: a node is ready only with all values, so they survive a rolling restart', async (stage) => {
   const { nodes } = await relayNodes(stage, 3, { ...latest, history: { max_events: 0 }, limits: { channels: 10 } });
   await setMany(nodes[0], 10_000);
   const values = await valuesOf(nodes[0]);
@@ -211,7 +214,7 @@ scenario('relay: a node is ready only with all values, so they outlive a restart
   }
 });
 
-scenario('relay: a node warns if it was cut off for longer than a removal stays', async (stage) => {
+scenario('relay: a node warns if it was partitioned for longer than removal records are kept', async (stage) => {
   const config = { ...latest, latest: { budget: '64KiB' }, limits: { channels: 5 }, stream: { backlog_events: 1 } };
   const { nodes, ways } = await relayNodes(stage, 2, config);
   await setMany(nodes[0], 100);
@@ -232,7 +235,7 @@ async function polled(node, query) {
   return events.map(({ event }) => event);
 }
 
-scenario('without latest, a pattern from earliest is told a gap if its channels have kept more', async (stage) => {
+scenario('without latest, a pattern from earliest receives a gap if its channels have kept more', async (stage) => {
   const node = await stage.node({ channels: [{ match: 's/*', history: { max_events: 1 }, slow: 'latest' }] });
   await stage.subscribe(node, '/subscribe?match=s/1*');
   await stage.subscribe(node, '/subscribe?match=s/one*');
@@ -248,7 +251,7 @@ scenario('without latest, a pattern from earliest is told a gap if its channels 
 });
 
 onEachTransport(
-  'with a log such a pattern gets all events, and a gap once the log has fewer than the channels',
+  'with a log, a pattern from earliest receives all events, or a gap if the log has evicted some',
   async (stage, [node]) => {
     await setMany(node, 100);
     assert.deepEqual(await polled(node, 'match=s/1*&last_event_id=earliest'), Array(11).fill('message'));

@@ -87,7 +87,7 @@ for (const { name, program, purges, skip } of versions) {
       await Promise.all(nodes.map((node) => node.start()));
       await have(nodes, expected, 40_000);
     };
-    scenario(`${count} of ${name}: removed names stay away, and can be used again`, play, { seconds: 240, skip });
+    scenario(`${count} of ${name}: removed names stay removed, and can be used again`, play, { seconds: 240, skip });
   }
 }
 
@@ -178,7 +178,7 @@ scenario(
 );
 
 scenario(
-  'a row before the floor does not count, as a server may find it again after a crash',
+  'a row below the floor is ignored, because a server may restore it after a crash',
   async (stage) => {
     const server = await NatsServer.start(stage);
     const node = await stage.node({ ...latest, transport: 'nats', nats: { servers: [server.address] } });
@@ -192,7 +192,7 @@ scenario(
 );
 
 scenario(
-  'a save that hangs holds up no other for long, and its rows cannot come late',
+  'a hung save delays others only briefly, and its rows cannot be applied late',
   async (stage) => {
     const server = await NatsServer.start(stage);
     const node = await stage.node({ ...latest, transport: 'nats', nats: { servers: [server.address] } });
@@ -210,7 +210,7 @@ scenario(
 );
 
 scenario(
-  'a server that loses each state is named, and the node gets ready',
+  'a server that loses every state record causes a warning, and the node becomes ready',
   async (stage) => {
     const server = await NatsServer.start(stage, 'mappings { "sse-values.state": "sse-values.elsewhere" }');
     const node = await stage.node({ ...latest, transport: 'nats', nats: { servers: [server.address] } });

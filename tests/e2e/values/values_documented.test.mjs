@@ -142,7 +142,7 @@ describe('docs/values.md', () => {
   );
 
   scenario(
-    'of two transactions on one row the later commit counts, though it began first',
+    'if two transactions change a row, the later commit wins even if it began first',
     async (stage) => {
       const database = await server.database(schema + table + trigger + publishRows);
       const [older, younger] = [await database.session(stage), await database.session(stage)];
@@ -170,7 +170,7 @@ describe('docs/values.md', () => {
   );
 
   scenario(
-    'a row that another trigger changes, for a role with no right but on the table',
+    'a row that another trigger changes is published, for a role with only table privileges',
     async (stage) => {
       const database = await server.database(`${schema + table + trigger + publishRows}
       CREATE FUNCTION cap() RETURNS trigger LANGUAGE plpgsql AS

@@ -16,7 +16,7 @@ import { pause, until } from '../../harness/wait.mjs';
 const short = { max_age: '4s' };
 const beyondAge = () => pause(5200);
 
-withLogs('values outlive the size and age of the log, and a restart; a reader goes on', async (stage, start) => {
+withLogs("values survive the log's retention limits and a restart, and a reader resumes", async (stage, start) => {
   const node = await start(short);
   await setMany(node, 5000);
   await set(node, encodeURIComponent('s/ä b.*>="\\..'), '');
@@ -34,7 +34,7 @@ withLogs('values outlive the size and age of the log, and a restart; a reader go
 });
 
 withLogs(
-  'what was not saved is read before the log drops it for its age',
+  'unsaved values are read before they expire from the log',
   async (stage, start) => {
     const node = await start(short);
     await setMany(node, 3);
@@ -67,7 +67,7 @@ withLogs(
 );
 
 withLogs(
-  'a node that stops goes on saving beyond drain.flush while that makes progress',
+  'a node that stops keeps saving beyond drain.flush while that makes progress',
   async (stage, start, { server }) => {
     await setMany(await start({ max_bytes: '64MiB' }, {}), 25_000);
     const way = await Proxy.to(server);
@@ -86,24 +86,27 @@ withLogs(
   { plugin: 'redis' },
 );
 
-withLogs('a new group takes what the log has; changes that nobody has saved are told as lost', async (stage, start) => {
-  const without = await start({}, {});
-  await overflow(without);
-  await set(without, 's/1', 'saved');
-  await without.stop();
-  const node = await start();
-  const { values, last_event_id: id } = await answerOf(node);
-  assert.deepEqual([values, await warningsOf(node)], [{ 's/1': 'saved' }, []]);
-  await node.stop();
-  await without.start();
-  await set(without, 's/1', 'lost');
-  await overflow(without);
-  await set(without, 's/2', 'in the log');
-  await without.stop();
-  await node.start();
-  assert.deepEqual(shown(await current(stage, node, id)), ['reset', 's/1=saved', 's/2=in the log', 'current']);
-  await warns(node, 'values-incomplete');
-});
+withLogs(
+  'a new group loads its values from the log, and unsaved changes are reported as lost',
+  async (stage, start) => {
+    const without = await start({}, {});
+    await overflow(without);
+    await set(without, 's/1', 'saved');
+    await without.stop();
+    const node = await start();
+    const { values, last_event_id: id } = await answerOf(node);
+    assert.deepEqual([values, await warningsOf(node)], [{ 's/1': 'saved' }, []]);
+    await node.stop();
+    await without.start();
+    await set(without, 's/1', 'lost');
+    await overflow(without);
+    await set(without, 's/2', 'in the log');
+    await without.stop();
+    await node.start();
+    assert.deepEqual(shown(await current(stage, node, id)), ['reset', 's/1=saved', 's/2=in the log', 'current']);
+    await warns(node, 'values-incomplete');
+  },
+);
 
 withLogs('values outlive their log, and then their saved copy', async (stage, start, { dropLog, dropCopy }) => {
   const node = await start();
@@ -157,7 +160,7 @@ withLogs(
 );
 
 withLogs(
-  'a log from an older backup takes new values, and a damaged copy is left alone',
+  'a log from an older backup accepts new values, and a damaged copy is left alone',
   async (stage, start, { options: { path }, dropLog, dropCopy }) => {
     const node = await start();
     await node.stop();
@@ -194,7 +197,7 @@ withLogs(
 );
 
 withLogs(
-  'a node whose groups are more saves them beside one that has fewer',
+  'a node saves its additional groups alongside a node that has fewer',
   async (stage, start) => {
     const fewer = await start();
     const more = await start({}, { channels: [...latest.channels, { match: 't/*', latest: true }] });
@@ -208,7 +211,7 @@ withLogs(
 );
 
 withLogs(
-  'a node that leaves out a part of a group saves nothing in the name of one that has it',
+  'a node that excludes a part of a group does not mark the whole group as saved',
   async (stage, start) => {
     const partly = await start({}, { channels: [{ match: 's/no/*' }, ...latest.channels] });
     const whole = await start();
@@ -222,7 +225,7 @@ withLogs(
 );
 
 withLogs(
-  'a new group comes into a log that is full and busy',
+  'a group can be added while the log is full and busy',
   async (stage, start) => {
     const first = await start();
     await set(first, 's/kept', '1');
@@ -243,7 +246,7 @@ withLogs(
 );
 
 withLogs(
-  'events of other programs are saved, a removal counts, and the largest value fits',
+  'events of other programs are saved, a removal applies, and the largest value fits',
   async (stage, start, { server }) => {
     const node = await start({ max_bytes: '16MiB', pack: true });
     await setMany(node, 2);
@@ -259,7 +262,7 @@ withLogs(
 );
 
 scenario(
-  'nats: a login without the rights for the copy gets a warning, serves events, and accepts no values',
+  'nats: a login without the permissions for the copy gets a warning, serves events, and accepts no values',
   async (stage) => {
     const ofLog = ['sse.>', '$JS.API.STREAM.*.sse', '$JS.API.STREAM.MSG.GET.sse', '$JS.API.CONSUMER.CREATE.sse'];
     const ofCopy = ['STREAM.*', 'STREAM.MSG.GET', 'CONSUMER.CREATE'].map((what) => `$JS.API.${what}.sse-values`);

@@ -39,7 +39,7 @@ std::string foundIn(std::vector<Reading::Stretch> stretches, const std::vector<c
 
 }  // namespace
 
-TEST_CASE("a reading has lost events if it lacks the predecessor of the next one") {
+TEST_CASE("a read reports a loss if the predecessor of its next event is missing") {
   CHECK(foundIn({{"a", 7, 950}}, {editOf("a", 950, 7)}) == "950 current");
   CHECK(foundIn({{"a", 7, 950}}, {editOf("a", 950, 8)}) == "lost");
   CHECK(foundIn({{"a", 7, 8}}, {}) == "lost");
@@ -47,20 +47,20 @@ TEST_CASE("a reading has lost events if it lacks the predecessor of the next one
   CHECK(foundIn({{"a", 0, 9}}, {editOf("a", 7, 0), editOf("a", 9, 8, true)}) == "7 lost");
 }
 
-TEST_CASE("a reading stops if the channel continued without an event that the event log has lost") {
+TEST_CASE("a read stops if the channel continued without an event that the event log has lost") {
   CHECK(foundIn({{"a", 7, 950}}, {editOf("a", 8, 7), editOf("a", 950, 7)}, 900) == "8 lost");
   CHECK(foundIn({{"a", 8, 950}}, {editOf("a", 950, 7)}, 900) == "lost");
   CHECK(foundIn({{"a", 8, 950}}, {editOf("a", 950, 0)}, 900) == "lost");
 }
 
-TEST_CASE("a loss in the event log does not stop a reading whose events are consecutive") {
+TEST_CASE("a loss in the event log does not stop a read whose events are consecutive") {
   CHECK(foundIn({{"a", 7, 950}}, {editOf("a", 8, 7), editOf("a", 950, 8)}, 900) == "8 950 current");
   CHECK(foundIn({{"a", 4, 5}}, {editOf("a", 5, 0, false, 1, 0)}, 900) == "5 current");
   CHECK(foundIn({{"a", 4, 950}}, {editOf("a", 950, 0, false, 2, 5)}, 900) == "950 current");
   CHECK(foundIn({{"a", 920, 950}}, {editOf("a", 950, 7)}, 900) == "950 current");
 }
 
-TEST_CASE("a reading has each stretch up to its last event, and the last stretch to its end") {
+TEST_CASE("a read covers each segment up to its last event, and the last segment to its end") {
   const std::vector<Reading::Stretch> fork{{"a", 0, 2}, {"b", 3, 5}};
   CHECK(foundIn(fork, {editOf("a", 2, 0), editOf("a", 3, 2, true), editOf("b", 5, 0), editOf("b", 6, 5, true)}) ==
         "2 5 6 ended");
@@ -68,7 +68,7 @@ TEST_CASE("a reading has each stretch up to its last event, and the last stretch
   CHECK(foundIn({{"a", 2, 2}}, {editOf("a", 9, 0, false, 1)}) == "gone");
 }
 
-TEST_CASE("any bytes come back from the lines of an event") {
+TEST_CASE("arbitrary bytes survive encoding as event lines") {
   const std::vector<std::string> parts{
       "\r", "\n", "a", " ", "ü", std::string(1, '\0'), ": breaks r", "data: ", "event: base64", "\xFF"};
   std::mt19937 random(1);

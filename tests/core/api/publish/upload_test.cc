@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-TEST_CASE("the type of a body says how it is cut") {
+TEST_CASE("the content type determines how a body is split") {
   using enum sse::publish::BodyCutter::Kind;
   CHECK(*sse::api::bodyKindOf("Text/Event-Stream; charset=utf-8") == Blocks);
   CHECK(*sse::api::bodyKindOf("application/jsonl") == Lines);

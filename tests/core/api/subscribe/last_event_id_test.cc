@@ -35,7 +35,7 @@ TEST_CASE("an id to resume from is read from the header, then from the query") {
   CHECK(idsOf("", "?lastEventId=&last_event_id=y") == Ids{"y"});
 }
 
-TEST_CASE("several ids of ours are a list, in one header or in more") {
+TEST_CASE("several node-assigned IDs form a list, in one header or in several") {
   const Ids both{"5-0a1b2c3d", "7-0a1b2c3d~9-1a1b2c3d"};
   CHECK(idsOf("Last-Event-ID: 5-0a1b2c3d, 7-0a1b2c3d~9-1a1b2c3d\r\n") == both);
   CHECK(idsOf("Last-Event-ID: 5-0a1b2c3d\r\nlast-event-id: 7-0a1b2c3d~9-1a1b2c3d\r\n") == both);
@@ -47,11 +47,11 @@ TEST_CASE("a publisher's own id may hold a comma") {
   CHECK(idsOf("Last-Event-ID: 5-0a1b2c3d, item 7\r\n") == Ids{"5-0a1b2c3d, item 7"});
 }
 
-TEST_CASE("an id that is too long to be one of ours stays too long") {
+TEST_CASE("an oversized ID is truncated to a length that is still invalid") {
   CHECK(idsOf("Last-Event-ID: " + std::string(1000, 'x') + "\r\n")[0].size() == api::kMaxLastId + 1);
 }
 
-TEST_CASE("clients are told apart by their headers") {
+TEST_CASE("the kind of client is detected from its headers") {
   const std::string stream = "Accept: text/event-stream\r\n";
   const std::string xhr = "X-Requested-With: XMLHttpRequest\r\n";
   const struct {

@@ -55,7 +55,7 @@ Clock::duration lifetimeOfAbandonedPoll() {
 
 }  // namespace
 
-TEST_CASE("a poll without an id says where to begin, and the next one has what came since") {
+TEST_CASE("a poll without an ID returns the position, and the next poll returns the events since then") {
   PollWorld world;
   world.add("before");
   const auto first = polled(world, "");
@@ -67,7 +67,7 @@ TEST_CASE("a poll without an id says where to begin, and the next one has what c
   CHECK(polled(world, behindPoll(second))["events"].empty());
 }
 
-TEST_CASE("a poll that waits is answered by the next event, or when its time is over") {
+TEST_CASE("a waiting poll returns at the next event or at its timeout") {
   PollWorld world;
   Client client(world.port);
   client.send(pollRequest("&wait=1m"));
@@ -101,7 +101,7 @@ TEST_CASE("a poll that waits ends within seconds of its client" * doctest::test_
   CHECK(lifetimeOfAbandonedPoll() < std::chrono::seconds(10));
 }
 
-TEST_CASE("a poll that does not wait is answered to a client that has ended its sending") {
+TEST_CASE("a poll without a wait responds to a client that has half-closed its connection") {
   const PollWorld world;
   Client client(world.port);
   client.send(pollRequest(""));

@@ -19,7 +19,7 @@ struct Returning : ApiWorld {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Returning, "a client from another node gets what it lacks, and its own id at first") {
+TEST_CASE_FIXTURE(Returning, "a client from another node starts at its own ID and receives the events that it missed") {
   on([this] {
     for (std::uint64_t i = 1; i <= 3; ++i) {
       book.fromPeer(kPeer, i, "c", "data: " + std::to_string(i) + "\n");
@@ -36,7 +36,8 @@ TEST_CASE_FIXTURE(Returning, "a client from another node gets what it lacks, and
   CHECK(counters.resumed_elsewhere.value() == 1);
 }
 
-TEST_CASE_FIXTURE(Returning, "a client that waits for the peers is counted once, and told a gap if they know nothing") {
+TEST_CASE_FIXTURE(Returning,
+                  "a client that waits for the peers is counted once, and receives a gap if none knows its ID") {
   auto client = come("2-peer0000");
   waitForQuestion();
   CHECK(counters.resumed.value() == 0);

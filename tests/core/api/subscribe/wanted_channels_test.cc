@@ -6,7 +6,7 @@
 
 using namespace sse;
 
-TEST_CASE("channels that a plugin took from a request as they came are checked") {
+TEST_CASE("channel names that a plugin passes on from a request are validated") {
   const auto pattern = ChannelPattern::wildcard("news/*")->name();
   CHECK(api::checkChannels({"news", "a/b"}, false));
   CHECK(api::checkChannels({"news", pattern, std::string(kEveryChannel)}, true));

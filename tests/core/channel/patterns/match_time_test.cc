@@ -27,7 +27,7 @@ struct Matching {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Matching, "slow patterns share their time, and get more of it in the next step") {
+TEST_CASE_FIXTURE(Matching, "slow patterns share a time budget, which is refilled in the next step") {
   MatchTime::Account first;
   MatchTime::Account second;
   CHECK(match(first, 1000, 1ms) < 40);
@@ -36,7 +36,7 @@ TEST_CASE_FIXTURE(Matching, "slow patterns share their time, and get more of it 
   CHECK(match(second, 20, 1ms) == 20);
 }
 
-TEST_CASE_FIXTURE(Matching, "slow patterns are found out also if one round of them takes seconds") {
+TEST_CASE_FIXTURE(Matching, "slow patterns are detected even if one round of them takes seconds") {
   std::vector<MatchTime::Account> patterns(2000);
   int allowed = 0;
   for (int round = 0; round < 10; ++round) {
@@ -45,7 +45,8 @@ TEST_CASE_FIXTURE(Matching, "slow patterns are found out also if one round of th
   CHECK(allowed == 2 * 2000);
 }
 
-TEST_CASE_FIXTURE(Matching, "a usual pattern is matched when that time is used up, also after one slow match") {
+TEST_CASE_FIXTURE(Matching,
+                  "an ordinary pattern is still matched when the budget is used up, even after one slow match") {
   MatchTime::Account slow;
   MatchTime::Account usual;
   match(slow, 1000, 1ms);
@@ -56,7 +57,7 @@ TEST_CASE_FIXTURE(Matching, "a usual pattern is matched when that time is used u
   CHECK_FALSE(time.allows(slow, now));
 }
 
-TEST_CASE("a selection without time has no channel that begins otherwise than its patterns") {
+TEST_CASE("a selection without time left still rules out channels with a different prefix") {
   const sse::channel::Selection selection({sse::match::Pattern::url("/ann/(.*1.{200}x)")->name()});
   std::string name = "/ann/" + std::string(240, '0');
   std::uint32_t random = 1;

@@ -68,7 +68,7 @@ struct PatternWorld {
 
 }  // namespace
 
-TEST_CASE("the log of a pattern has what its channels have, whenever it was made") {
+TEST_CASE("a pattern's view has the events of its channels, whenever it was created") {
   for (unsigned seed = 1; seed <= 40; ++seed) {
     PatternWorld world(seed);
     std::map<const char*, channel::Log*> views;
@@ -85,7 +85,7 @@ TEST_CASE("the log of a pattern has what its channels have, whenever it was made
   }
 }
 
-TEST_CASE("a loop that reads by a pattern is woken for its events alone") {
+TEST_CASE("a loop with a pattern subscription is woken only for matching events") {
   Book book;
   book.join(named("news/*"), 3);
   book.publish("sport");
@@ -94,7 +94,7 @@ TEST_CASE("a loop that reads by a pattern is woken for its events alone") {
   CHECK(book.woken == std::vector<unsigned>{3});
 }
 
-TEST_CASE("what a pattern's log leaves out is told as lost") {
+TEST_CASE("events that a pattern's view omits are reported as lost") {
   Book book(test::limits(3));
   for (const char* channel : {"news/a", "news/b", "news/c", "news/d", "sport"}) book.publish(channel);
   auto* const view = book.join(named("news/*"));
@@ -104,7 +104,7 @@ TEST_CASE("what a pattern's log leaves out is told as lost") {
   CHECK_FALSE(book.answer.lost);
 }
 
-TEST_CASE("patterns come and go, and lists of channels do not show them") {
+TEST_CASE("pattern views are created and removed without appearing in channel lists") {
   Book book;
   auto* const view = book.join(named("news/*"));
   book.publish("news/eu");

@@ -61,7 +61,7 @@ EditMark edited(std::string_view bytes) { return std::get<EditMark>(parseMark(by
 
 }  // namespace
 
-TEST_CASE("stored marks of writers say what they said") {
+TEST_CASE("stored writer marks keep their meaning") {
   const auto begin = written(kBegin);
   CHECK((begin.step == Step::Begin && begin.count == 1 && begin.timeout_ms == 10'000 && begin.ttl_ms == 60'000));
   CHECK(begin.about == R"({"address":"127.0.0.1","identity":"","node":"n"})");
@@ -76,7 +76,7 @@ TEST_CASE("stored marks of writers say what they said") {
   CHECK(digestOn(digestOn(kEmptyDigest, "foo"), "bar") == 0x85944171f73967e8);
 }
 
-TEST_CASE("stored Edits say what they said") {
+TEST_CASE("stored Edits keep their meaning") {
   CHECK((edited(kMake).count == 1 && !edited(kMake).has_event && !edited(kMake).ended));
   CHECK(valuesIn(edited(kMake).values) == Values{{"", R"({"type":"text/plain"})"}});
   CHECK((edited(kAppend).has_event && edited(kAppend).first_edit == 15 && edited(kAppend).read.number == 15));
@@ -92,7 +92,7 @@ TEST_CASE("a stored mark is written again with the same bytes") {
   }
 }
 
-TEST_CASE("the basis of a decision comes back, and so does a pause") {
+TEST_CASE("a decision's basis and a pause survive encoding") {
   const Basis basis{Basis::Found::GrowingRun, true, 40, 7, 0};
   const auto begin = written(entryOf("run", WriterMark{.step = Step::Begin, .basis = basis})->idempotency()).basis;
   CHECK((begin.found == basis.found && begin.renews && begin.read == 40 && begin.body == 7));
@@ -109,7 +109,7 @@ TEST_CASE("a second `lost` of one writer has another name, so a log stores it") 
   CHECK(first->idempotency().substr(0, 16) != entryOf("run", lost)->idempotency().substr(0, 16));
 }
 
-TEST_CASE("only the piece of a writer needs no key in a log") {
+TEST_CASE("only a writer's chunk needs no key in a log") {
   for (const auto& bytes : {kBegin, kPiece, kClose, kDone, kAppend}) {
     EventView event;
     event.idempotency = bytes;

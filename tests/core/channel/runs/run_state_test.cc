@@ -86,7 +86,7 @@ EntryRef deletionOfRun() { return Entry::make(Draft{EventKind::DeleteChannel, "r
 
 }  // namespace
 
-TEST_CASE("a log that refuses a piece and takes the next shows neither, until the writer sends both again") {
+TEST_CASE("if a log rejects a chunk and accepts the next, neither is delivered until both are resent") {
   Listener node;
   node.book.journal.follow(kFar, 0, node.book.now);
   Pen first(1, "abc");
@@ -104,7 +104,7 @@ TEST_CASE("a log that refuses a piece and takes the next shows neither, until th
   CHECK(node.book.journal.listing().totals().runs.left_out == 2);
 }
 
-TEST_CASE("a node that begins to read a log between two pieces takes the next one") {
+TEST_CASE("a node that begins to read a log between two chunks accepts the next one") {
   Listener node;
   node.book.journal.follow(kFar, 0, node.book.now);
   Pen pen(1, "abc");
@@ -200,7 +200,7 @@ TEST_CASE("with a log, no mark undoes a `lost`, whenever a node has begun to rea
   CHECK(node.run().ending == Ending::Lost);
 }
 
-TEST_CASE("an End that a log has had for longer than grow.remember closes its channel no more") {
+TEST_CASE("an End that is older than grow.remember no longer closes its channel") {
   Listener node;
   node.book.journal.follow(kFar, 0, node.book.now);
   node.get(kFar, entryOf("run", {.step = Step::End, .ending = Ending::Done, .run = 1, .ended_ms = 1000}));
@@ -227,7 +227,7 @@ TEST_CASE("a value is not reported as empty if its channel was evicted after the
   CHECK(runs.value("s", "type", runs.state("s")) == "");
 }
 
-TEST_CASE("the text is whole and once, however the events of a writer's two nodes are mixed") {
+TEST_CASE("the text is delivered exactly once, however the events of a writer's two nodes interleave") {
   const std::string text = "abcdefghijklmnopqrstuvwxyz";
   for (unsigned seed = 0; seed < 300; ++seed) {
     std::mt19937 random(seed);
@@ -254,7 +254,7 @@ TEST_CASE("the text is whole and once, however the events of a writer's two node
   }
 }
 
-TEST_CASE("pieces that never come are told as a gap, and what has waited for them follows") {
+TEST_CASE("chunks that never arrive cause a gap, and the buffered chunks follow it") {
   Listener node;
   Pen first(1, "abc");
   Pen second(2, "abc");
@@ -269,7 +269,7 @@ TEST_CASE("pieces that never come are told as a gap, and what has waited for the
   CHECK((node.read() == "a|c" && node.arrivals.waiting() == 0));
 }
 
-TEST_CASE("a piece that overlaps and cannot be cut is told as a gap") {
+TEST_CASE("an overlapping chunk that cannot be split causes a gap") {
   Listener node;
   Pen first(1, "a\r\nb");
   Pen second(2, "a\r\nb");
@@ -280,7 +280,7 @@ TEST_CASE("a piece that overlaps and cannot be cut is told as a gap") {
   CHECK(node.read() == "a|a\nb");
 }
 
-TEST_CASE("a writer is lost after its timeout, and a little later if its node says nothing") {
+TEST_CASE("a writer is lost after its timeout, and a little later if its node is silent") {
   Listener node;
   Pen pen(1, "a");
   node.get(kPeer, pen.step(Step::Begin));
@@ -297,7 +297,7 @@ TEST_CASE("a writer is lost after its timeout, and a little later if its node sa
   CHECK(node.run().ending == Ending::Lost);
 }
 
-TEST_CASE("an End outlives the history for a day, and holds up no other event") {
+TEST_CASE("an End outlives the history for a day, and does not delay the eviction of other events") {
   Listener node;
   Pen pen(1, "a");
   node.get(kPeer, pen.step(Step::Begin));
@@ -343,7 +343,7 @@ TEST_CASE("consecutive rejected marks form one range, and the oldest range is fo
   CHECK((rejected.forgotten() == 49'999 && rejected.contains(50'001)));
 }
 
-TEST_CASE("other bytes under one key are told as a gap") {
+TEST_CASE("different bytes with the same key cause a gap") {
   Listener node;
   Pen first(1, "abc");
   Pen second(2, "aXc");

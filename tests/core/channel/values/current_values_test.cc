@@ -165,11 +165,13 @@ unsigned wrongOf(unsigned simulations, bool mixed, bool syncs) {
 
 }  // namespace
 
-TEST_CASE("values: a reader has its node's at current, and nodes agree after cuts and restarts") {
+TEST_CASE("values: readers match their node at `current`, and nodes converge after partitions and restarts") {
   CHECK(wrongOf(400, false, true) == 0);
 }
 
-TEST_CASE("values: the same beside a node that gives no stamps") { CHECK(wrongOf(400, true, true) == 0); }
+TEST_CASE("values: nodes also converge with a peer that assigns no timestamps") {
+  CHECK(wrongOf(400, true, true) == 0);
+}
 
 TEST_CASE("values: events alone would not make nodes agree") { CHECK(wrongOf(100, false, false) > 50); }
 

@@ -34,7 +34,7 @@ std::string nested(int depth) {
 
 }  // namespace
 
-TEST_CASE("a header names an algorithm that is accepted") {
+TEST_CASE("a header must name an accepted algorithm") {
   const Signer signer(jwt::Algorithm::HS256);
   const Text headers[] = {
       {"HS256", R"({"alg":"HS256"})", kAccepted},
@@ -61,7 +61,7 @@ TEST_CASE("a header names an algorithm that is accepted") {
   test::check(cases);
 }
 
-TEST_CASE("a header can be read in one way alone") {
+TEST_CASE("a header must be unambiguous") {
   const Signer signer(jwt::Algorithm::HS256);
   const Text headers[] = {
       {"spaces between members", "{ \"alg\" :\n\"HS256\" }", kAccepted},
@@ -99,7 +99,7 @@ TEST_CASE("a header can be read in one way alone") {
   test::check(cases);
 }
 
-TEST_CASE("a payload is an object that can be read in one way alone") {
+TEST_CASE("a payload must be an unambiguous object") {
   const Signer signer(jwt::Algorithm::HS256);
   const Text payloads[] = {
       {"nothing claimed", "{}", kAccepted},
@@ -119,7 +119,7 @@ TEST_CASE("a payload is an object that can be read in one way alone") {
   test::check(cases);
 }
 
-TEST_CASE("a key that a token brings along is not looked at") {
+TEST_CASE("a key that is embedded in a token is ignored") {
   const Signer owner(jwt::Algorithm::ES256);
   const Signer stranger(jwt::Algorithm::ES256);
   const nlohmann::json headers[] = {{{"jwk", stranger.jwk()}},

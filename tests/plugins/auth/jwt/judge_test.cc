@@ -61,7 +61,7 @@ struct Change {
 
 }  // namespace
 
-TEST_CASE("a key takes tokens of its own algorithm and of no other") {
+TEST_CASE("a key accepts only tokens of its own algorithm") {
   std::vector<Case> cases;
   for (const Signer& key : signers()) {
     for (const Signer& signer : signers()) {
@@ -73,7 +73,7 @@ TEST_CASE("a key takes tokens of its own algorithm and of no other") {
   test::check(cases);
 }
 
-TEST_CASE("a token that names the key's algorithm and is signed by another one is refused") {
+TEST_CASE("a token that names the key's algorithm and is signed by another one is rejected") {
   std::vector<Case> cases;
   for (const Signer& key : signers()) {
     const nlohmann::json header = {{"alg", nameOf(key.algorithm())}};
@@ -89,7 +89,7 @@ TEST_CASE("a token that names the key's algorithm and is signed by another one i
   test::check(cases);
 }
 
-TEST_CASE("a public key is no secret") {
+TEST_CASE("a public key cannot be used as an HMAC secret") {
   std::vector<Case> cases;
   for (const auto algorithm : {Algorithm::RS256, Algorithm::PS256, Algorithm::ES256, Algorithm::EdDSA}) {
     const Signer& owner = signerOf(algorithm);
@@ -108,7 +108,7 @@ TEST_CASE("a public key is no secret") {
   test::check(cases);
 }
 
-TEST_CASE("a signature is exactly as long as its algorithm makes it") {
+TEST_CASE("a signature must have the exact length of its algorithm") {
   const Change changes[] = {
       {"its last byte missing", [](std::string bytes) { return bytes.substr(0, bytes.size() - 1); }},
       {"its first byte missing", [](std::string bytes) { return bytes.substr(1); }},
@@ -136,7 +136,7 @@ TEST_CASE("a signature is exactly as long as its algorithm makes it") {
   test::check(cases);
 }
 
-TEST_CASE("an RSA signature that begins with a zero is none without it") {
+TEST_CASE("an RSA signature is invalid without its leading zero") {
   std::vector<Case> cases;
   for (const auto algorithm : {Algorithm::RS256, Algorithm::PS384}) {
     const Signer& signer = signerOf(algorithm);
@@ -193,7 +193,7 @@ TEST_CASE("the salt of a PSS signature is as long as its hash") {
   test::check(cases);
 }
 
-TEST_CASE("a token is three parts between two dots") {
+TEST_CASE("a token must have three parts, separated by dots") {
   const Signer& signer = signerOf(Algorithm::HS256);
   const std::string token = signer.token(kClaims);
   const std::string header = token.substr(0, token.find('.'));
@@ -218,7 +218,7 @@ TEST_CASE("a token is three parts between two dots") {
   });
 }
 
-TEST_CASE("each part is base64url as it is written in one way alone") {
+TEST_CASE("each part must be canonical base64url") {
   const Change changes[] = {
       {"padding", [](std::string part) { return part + std::string(4 - part.size() % 4, '='); }},
       {"the other alphabet",

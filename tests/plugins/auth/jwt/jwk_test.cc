@@ -50,7 +50,7 @@ std::string brokenModulus() {
 
 }  // namespace
 
-TEST_CASE("a key is for what its alg, use and key_ops say") {
+TEST_CASE("alg, use and key_ops restrict how a key is used") {
   checkKeys(Signer(Algorithm::RS256),
             {
                 {"alg", {{"alg", "RS256"}}, kAccepted},
@@ -79,7 +79,7 @@ TEST_CASE("a key is for what its alg, use and key_ops say") {
             });
 }
 
-TEST_CASE("an RSA key has numbers that can be trusted") {
+TEST_CASE("an RSA key must have safe parameters") {
   const Signer signer(Algorithm::RS256);
   const std::string n = signer.jwk()["n"];
   checkKeys(signer,

@@ -36,7 +36,7 @@ bool allFindEachOther(Simulation& sim) {
 
 TEST_SUITE_BEGIN("simulation");
 
-TEST_CASE("a running node whose address changes is known there by all within seconds") {
+TEST_CASE("all nodes learn a running node's new address within seconds") {
   for (const std::size_t count : {2U, 5U, 100U}) {
     CAPTURE(count);
     Simulation sim(23 + count);

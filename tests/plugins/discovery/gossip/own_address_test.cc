@@ -30,7 +30,7 @@ const Machine kServer{{"127.0.0.1", "203.0.113.5", "172.17.0.1", "::1", "2001:db
 
 }  // namespace
 
-TEST_CASE("the address is the one that leads to the hosts, else to the members") {
+TEST_CASE("a node advertises the address that routes to the seed hosts, or else to the members") {
   CHECK(kServer.chooses("", {"203.0.113.6"}) == "203.0.113.5");
   CHECK(kServer.chooses("172.17.0.1", {"203.0.113.6"}) == "203.0.113.5");
   CHECK(kServer.chooses("172.17.0.1", {}, {"203.0.113.6"}) == "203.0.113.5");
@@ -39,20 +39,20 @@ TEST_CASE("the address is the one that leads to the hosts, else to the members")
   CHECK(kServer.chooses("", {"2001:db8::6"}) == "2001:db8::5");
 }
 
-TEST_CASE("of several ways the one that was told before stays, and IPv4 goes first") {
+TEST_CASE("among several routes, the previously advertised address is kept, and otherwise IPv4 is preferred") {
   CHECK(kServer.chooses("", {"2001:db8::6", "203.0.113.6"}) == "203.0.113.5");
   CHECK(kServer.chooses("2001:db8::5", {"203.0.113.6", "2001:db8::6"}) == "2001:db8::5");
   CHECK(kServer.chooses("172.17.0.1", {"203.0.113.6", "172.17.0.2"}) == "172.17.0.1");
 }
 
-TEST_CASE("a node that is among the hosts is where they say, and the way to itself says nothing") {
+TEST_CASE("a node that is a seed host uses its listed address, and ignores its loopback route") {
   CHECK(kServer.chooses("", {"203.0.113.5"}) == "203.0.113.5");
   CHECK(kServer.chooses("172.17.0.1", {"203.0.113.5"}) == "203.0.113.5");
   CHECK(kServer.chooses("", {"172.17.0.1", "203.0.113.6"}) == "203.0.113.5");
   CHECK(kServer.chooses("", {"127.0.0.1"}) == "172.17.0.1");
 }
 
-TEST_CASE("without others it is the first private address, and stays while the machine has it") {
+TEST_CASE("a node without peers uses the first private address for as long as the machine has it") {
   CHECK(kServer.chooses("", {}) == "172.17.0.1");
   CHECK(kServer.chooses("203.0.113.5", {}) == "203.0.113.5");
   CHECK(kServer.chooses("10.0.0.5", {}) == "172.17.0.1");
@@ -61,7 +61,7 @@ TEST_CASE("without others it is the first private address, and stays while the m
   CHECK(Machine{}.chooses("", {}) == "127.0.0.1");
 }
 
-TEST_CASE("while the network is away nothing changes, and a node that began without one takes what comes") {
+TEST_CASE("the address is kept during a network outage, and chosen once a network first appears") {
   const Machine cut{{"127.0.0.1", "172.17.0.1"}, {}};
   CHECK(cut.chooses("203.0.113.5", {"203.0.113.6"}) == "203.0.113.5");
   CHECK(cut.chooses("203.0.113.5", {}, {"203.0.113.6"}) == "203.0.113.5");
@@ -71,20 +71,20 @@ TEST_CASE("while the network is away nothing changes, and a node that began with
   CHECK(Machine{{"127.0.0.1", "10.9.0.1"}, {}}.chooses("127.0.0.1", {}) == "10.9.0.1");
 }
 
-TEST_CASE("nodes on one machine take its new address") {
+TEST_CASE("nodes on one machine adopt its new address") {
   const Machine moved{{"127.0.0.1", "10.9.0.9"}, {}};
   CHECK(moved.chooses("10.9.0.1", {"127.0.0.1"}, {"10.9.0.1"}) == "10.9.0.9");
   CHECK(moved.chooses("10.9.0.1", {}, {"10.9.0.1"}) == "10.9.0.9");
 }
 
-TEST_CASE("a node is open at a public address that it tells, or else at one where it listens") {
+TEST_CASE("a node is exposed at its advertised public address, or else at a public listening address") {
   const std::vector<std::string> listens = {"127.0.0.1", "172.17.0.1", "203.0.113.5"};
   CHECK(openAddress("172.17.0.1", listens) == "203.0.113.5");
   CHECK(openAddress("203.0.113.9", listens) == "203.0.113.9");
   CHECK(openAddress("172.17.0.1", {"172.17.0.1"}).empty());
 }
 
-TEST_CASE("the system says from where it sends, and a loopback address is private to the machine") {
+TEST_CASE("the kernel provides the source address, and a loopback address is not public") {
   CHECK(sourceTo("127.0.0.1") == "127.0.0.1");
   CHECK(sourceTo("no address").empty());
   CHECK(isPublic("203.0.113.5"));

@@ -26,7 +26,7 @@ struct Probing {
 
 }  // namespace
 
-TEST_CASE("a node that never answered where it is said to be is warned of until it does") {
+TEST_CASE("a node causes a warning until it responds at its advertised address") {
   Probing world;
   world.probe(false);
   CHECK(world.told->empty());
@@ -43,7 +43,7 @@ TEST_CASE("a node that never answered where it is said to be is warned of until 
   CHECK(world.told->size() == 1);
 }
 
-TEST_CASE("what was said of a node ends with it, and begins anew with its next address") {
+TEST_CASE("the warning about a node ends when it leaves, and is evaluated again for its next address") {
   Probing world;
   for (int i = 0; i < 2; ++i) world.probe(false);
   for (int i = 0; i < 2; ++i) world.probe(false, false, 3);
@@ -54,7 +54,7 @@ TEST_CASE("what was said of a node ends with it, and begins anew with its next a
   CHECK(world.ended->size() == 2);
 }
 
-TEST_CASE("a node that answers by TCP alone is warned of, with the address to which its packets go") {
+TEST_CASE("a node that responds only over TCP causes a warning with the address that its packets go to") {
   Probing world;
   world.probe(true, true);
   world.probe(true);

@@ -39,7 +39,7 @@ struct Reporting {
 
 }  // namespace
 
-TEST_CASE("that a node is gone is told in a sentence, until it is back") {
+TEST_CASE("a dead node causes a warning until it returns") {
   Reporting world;
   world.becomes(NodeState::Dead, NodeState::Suspect);
   REQUIRE(world.told->size() == 1);
@@ -52,7 +52,7 @@ TEST_CASE("that a node is gone is told in a sentence, until it is back") {
   CHECK(world.over("gossip-member-dead", "b"));
 }
 
-TEST_CASE("a host that is never there is one line for each reason, and one warning that stays") {
+TEST_CASE("an unreachable host causes one log line for each reason, and one lasting warning") {
   Reporting world;
   for (int i = 0; i < 10; ++i) {
     world.tell(ExchangeEnded{endpointOf(2), true, "no answer in time"});
@@ -67,7 +67,7 @@ TEST_CASE("a host that is never there is one line for each reason, and one warni
   CHECK(world.ended->empty());
 }
 
-TEST_CASE("a host is warned of until it answers, is a member, or is listed no more") {
+TEST_CASE("a host causes a warning until it responds, joins or is no longer listed") {
   const auto answers = [](Reporting& world) { world.tell(ExchangeEnded{endpointOf(2), true, {}}); };
   const auto joins = [](Reporting& world) { world.becomes(NodeState::Alive, {}); };
   const auto goes = [](Reporting& world) {

@@ -17,7 +17,7 @@ TEST_CASE("small pages of one server are deleted by one statement") {
   CHECK(!rows.due(false));
 }
 
-TEST_CASE("a node that is cut off keeps a million rows, and lets the oldest go beyond") {
+TEST_CASE("a partitioned node keeps a million rows, and releases the oldest beyond that") {
   SettledRows rows;
   for (int page = 0; rows.size() < SettledRows::kMaxKept; ++page) rows.add({std::to_string(page), kPageRows});
   CHECK(rows.due(false));

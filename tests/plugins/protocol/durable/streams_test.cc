@@ -56,7 +56,7 @@ TEST_CASE("a stored chain of 100,000 forks is searched and erased without recurs
   CHECK(streams.channels.empty());
 }
 
-TEST_CASE("a deleted source stays for its forks, and goes with the last") {
+TEST_CASE("a deleted source is kept until its last fork is deleted") {
   Streams streams;
   streams.put("s", "", "a");
   streams.put("one", "s", "b");
@@ -68,7 +68,7 @@ TEST_CASE("a deleted source stays for its forks, and goes with the last") {
   CHECK(streams.channels.empty());
 }
 
-TEST_CASE("a fork needs the right to read its source, also when it is there already") {
+TEST_CASE("a fork needs permission to read its source, also if it already exists") {
   Streams streams;
   streams.put("s");
   CHECK(streams.put("fork", "s").status == 201);
@@ -78,7 +78,7 @@ TEST_CASE("a fork needs the right to read its source, also when it is there alre
   CHECK(streams.put("other", "s").status == 403);
 }
 
-TEST_CASE("the place of a fork is free when it is gone, and not while a fork of it lives") {
+TEST_CASE("a deleted fork frees its slot only when it has no forks of its own") {
   Streams streams;
   streams.put("s");
   for (std::size_t n = 0; n < durable::kMaxForks; ++n) streams.put("f" + std::to_string(n), "s");

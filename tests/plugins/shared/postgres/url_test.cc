@@ -4,14 +4,14 @@
 
 using sse::postgres::Url;
 
-TEST_CASE("what libpq reads stays as it is") {
+TEST_CASE("a URL that libpq accepts is unchanged") {
   for (const char* text : {"postgresql:///shop", "postgresql://u:p%40@a:1,b:2/shop?sslmode=require&ssl=true",
                            "host=db password='a://b' port=5432", "postgresql://db:5432/shop?user=me@server"}) {
     CHECK(Url::parse(text)->text() == text);
   }
 }
 
-TEST_CASE("the URLs of Prisma and SQLAlchemy are taken") {
+TEST_CASE("the URLs of Prisma and SQLAlchemy are accepted") {
   const auto prisma = Url::parse("postgres://u:p@db/shop?schema=my%20app&pgbouncer=true&sslmode=require");
   CHECK(prisma->text() == "postgresql://u:p@db/shop?sslmode=require");
   CHECK(prisma->schema() == "my app");
@@ -19,7 +19,7 @@ TEST_CASE("the URLs of Prisma and SQLAlchemy are taken") {
         "postgresql://u:p?x@db/shop?sslmode=require");
 }
 
-TEST_CASE("a refusal names the wrong part, and never the password") {
+TEST_CASE("a rejection names the invalid part, and never the password") {
   const std::pair<const char*, const char*> cases[] = {
       {"mysql://u:hunter2@db/shop", "got mysql://"},
       {"postgresql://u:hunter2@db/shop?sslaccept=strict", "\"sslaccept\""},
@@ -82,7 +82,7 @@ TEST_CASE("punctuation is accepted where libpq can use it") {
   }
 }
 
-TEST_CASE("what may be a part of the password is masked where libpq takes it for something else") {
+TEST_CASE("possible parts of a password are masked if libpq parses them as something else") {
   CHECK(Url::parse("postgresql://u:12/se@db/shop")->mask(R"(server at "u", port 12: no database "se@db/shop")") ==
         R"(server at "u", port ***: no database "***@db/shop")");
   CHECK(Url::parse("postgresql://u%3Ahunter2@db/shop")->mask("role \"u:hunter2\"") == "role \"***\"");

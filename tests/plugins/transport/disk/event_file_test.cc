@@ -12,7 +12,7 @@ using namespace sse::disk;
 using namespace sse::disk::testing;
 using namespace std::chrono_literals;
 
-TEST_CASE("numbers go on after the file was closed, and its tag stays") {
+TEST_CASE("a reopened file continues its numbers and keeps its epoch") {
   const Folder folder;
   const auto tag = [&] {
     const auto file = folder.open();
@@ -24,7 +24,7 @@ TEST_CASE("numbers go on after the file was closed, and its tag stays") {
   CHECK(add(*file, event("a", "data: 2\n")) == 2);
 }
 
-TEST_CASE("a page has the events of its channels and those to all, in order, and says how far it goes") {
+TEST_CASE("a page has its channels' events and the broadcasts in order, and reports where it ends") {
   const Folder folder;
   const auto file = folder.open();
   for (int i = 0; i < 10; ++i) add(*file, event(i % 2 == 0 ? "even" : "odd", "data: x\n"));
@@ -56,7 +56,7 @@ TEST_CASE("a large event ends a page, and none is left out") {
   CHECK(pages == 3);
 }
 
-TEST_CASE("a key gives the first event's number, and another content of it none") {
+TEST_CASE("a reused key returns the original number, unless the content differs") {
   const Folder folder;
   const auto file = folder.open();
   const std::vector events{
@@ -70,7 +70,7 @@ TEST_CASE("a key gives the first event's number, and another content of it none"
   CHECK(stored->at(3).number == 2);
 }
 
-TEST_CASE("the oldest events go by age and by size, and never the newest") {
+TEST_CASE("the oldest events are evicted by age and by size, but never the newest") {
   const Folder folder;
   {
     const auto file = folder.open();
@@ -90,7 +90,7 @@ TEST_CASE("the oldest events go by age and by size, and never the newest") {
   CHECK(std::filesystem::file_size(folder.path + "/events.db") < 3UL << 20);
 }
 
-TEST_CASE("a deleted channel leaves its deletion, and the events of others") {
+TEST_CASE("deleting a channel keeps the deletion record and the events of other channels") {
   const Folder folder;
   const auto file = folder.open();
   add(*file, event("a", "data: 1\n"));
@@ -99,7 +99,7 @@ TEST_CASE("a deleted channel leaves its deletion, and the events of others") {
   CHECK(numbersOf(folder.read(*file)->read(0, 100)) == Numbers{2, 3});
 }
 
-TEST_CASE("what a deleted channel had is gone at once for readers, and erased in steps, also after a new start") {
+TEST_CASE("a deleted channel is hidden at once and erased incrementally, also after a restart") {
   constexpr int kEvents = 60'000;
   const Folder folder;
   {
@@ -125,7 +125,7 @@ TEST_CASE("what a deleted channel had is gone at once for readers, and erased in
   CHECK(folder.count("SELECT count(*) FROM deleted") == 0);
 }
 
-TEST_CASE("an event of several channels goes with the last of them") {
+TEST_CASE("an event of several channels is erased with the last of them") {
   const Folder folder;
   const auto file = folder.open();
   auto shared = event("a", "data: 1\n");
@@ -152,7 +152,7 @@ TEST_CASE("an event of several channels goes with the last of them") {
   CHECK(folder.count("SELECT count(*) FROM event") == 3);
 }
 
-TEST_CASE("an event that is dated in the future keeps no other one") {
+TEST_CASE("an event with a future timestamp does not block the expiry of others") {
   const Folder folder;
   const auto file = folder.open(1h);
   for (int i = 0; i < 40; ++i) add(*file, event("a", "data: x\n"));
@@ -181,7 +181,7 @@ TEST_CASE("a version that knows nothing of deleted channels erases them when it 
   CHECK(folder.count("SELECT count(*) FROM deleted") == 0);
 }
 
-TEST_CASE("within a second, what was stored is safe from a power cut, also if nothing follows") {
+TEST_CASE("stored events are synced within a second, even if no write follows") {
   const Folder folder;
   const auto file = EventFile::open({folder.path + "/events.db", Sync::Second, 24h, 1UL << 30});
   REQUIRE(file.ok());
@@ -205,7 +205,7 @@ TEST_CASE("another connection reads while the first one writes") {
   }
 }
 
-TEST_CASE("text comes back as it was, with every byte that may stand in an event") {
+TEST_CASE("every byte that an event may contain survives storage") {
   const Folder folder;
   const auto file = folder.open();
   auto one = event("a/b c?&=", std::string_view("event: e\ndata: \0 t\xC3\xA4xt '\"\\\n", 27));

@@ -45,7 +45,7 @@ using Numbers = std::vector<std::int64_t>;
 
 }  // namespace
 
-TEST_CASE("events come in the order of their numbers, none twice, whatever consumers repeat") {
+TEST_CASE("events are delivered once and in order, even if consumers redeliver them") {
   Feed feed("sse");
   feed.enter(kLog, 10);
   CHECK(feed.restart() == 11);
@@ -57,7 +57,7 @@ TEST_CASE("events come in the order of their numbers, none twice, whatever consu
   CHECK(feed.last() == Identity{kLog, 14});
 }
 
-TEST_CASE("missing numbers are lost where the log begins behind them, and were deleted elsewhere") {
+TEST_CASE("missing numbers count as lost before the log's first event, and as deleted after it") {
   for (const auto& [first, expected] : std::vector<std::pair<std::uint64_t, Numbers>>{
            {1, {1, 5, 9}}, {2, {1, 5, 9}}, {4, {1, -3, 5, 9}}, {5, {1, -4, 5, 9}}, {9, {1, -4, 5, -8, 9}}}) {
     CAPTURE(first);
@@ -73,7 +73,7 @@ TEST_CASE("missing numbers are lost where the log begins behind them, and were d
   }
 }
 
-TEST_CASE("what the log has dropped before it was sent is lost, and the next event follows") {
+TEST_CASE("events that the log evicted before delivery are reported as lost, and the next event follows") {
   Feed feed("sse");
   feed.enter(kLog, 0);
   feed.restart();
@@ -88,7 +88,7 @@ TEST_CASE("what the log has dropped before it was sent is lost, and the next eve
   CHECK(numbersOf(feed) == Numbers{4});
 }
 
-TEST_CASE("what comes while the first number is asked for waits, and may want a newer answer") {
+TEST_CASE("messages wait while the first number is queried, and may require another query") {
   Feed feed("sse");
   feed.enter(kLog, 0);
   feed.restart(10);
@@ -153,7 +153,7 @@ TEST_CASE("a number that now means another event is a conflict") {
   CHECK(numbersOf(feed).empty());
 }
 
-TEST_CASE("a message that the consumer sent and that did not come is noticed") {
+TEST_CASE("a message that the consumer sent but that never arrived is detected") {
   Feed feed("sse");
   feed.enter(kLog, 0);
   feed.restart();
@@ -163,7 +163,7 @@ TEST_CASE("a message that the consumer sent and that did not come is noticed") {
   CHECK(feed.take(consumer.sendAll({3})).error().code == Code::Unavailable);
 }
 
-TEST_CASE("a heartbeat shows that the newest message did not come") {
+TEST_CASE("a heartbeat shows that the newest message did not arrive") {
   Feed feed("sse");
   feed.enter(kLog, 0);
   feed.restart();
@@ -181,7 +181,7 @@ TEST_CASE("a heartbeat shows that the newest message did not come") {
   CHECK(heartbeat("3").error().code == Code::Unavailable);
 }
 
-TEST_CASE("the consumer gets the answers that it waits for") {
+TEST_CASE("flow control requests from the consumer receive replies") {
   Feed feed("sse");
   feed.restart();
   Message flow("inbox", "$JS.FC.sse.x", "");

@@ -22,7 +22,7 @@ Health following(bool replicated) {
 
 }  // namespace
 
-TEST_CASE("a server is overdue if the consumer is silent, or a question about the stream has no answer") {
+TEST_CASE("a server is overdue if the consumer is silent, or a stream query gets no response") {
   for (const auto& [replicated, limit] : {std::pair{true, 4'500}, {false, 8'000}}) {
     auto health = following(replicated);
     CHECK_FALSE(health.isOverdue(at(3'500)));
@@ -37,7 +37,7 @@ TEST_CASE("a server is overdue if the consumer is silent, or a question about th
   }
 }
 
-TEST_CASE("the stream is asked for every two seconds, and sooner after a bad answer") {
+TEST_CASE("the stream is queried every two seconds, and sooner after an error") {
   auto health = following(true);
   CHECK_FALSE(health.isTimeToAsk(at(1'999)));
   CHECK(health.isTimeToAsk(at(2'000)));
@@ -46,7 +46,7 @@ TEST_CASE("the stream is asked for every two seconds, and sooner after a bad ans
   CHECK(health.isTimeToAsk(at(2'350)));
 }
 
-TEST_CASE("a server has lost the others if no leader answers for a while") {
+TEST_CASE("a server counts as partitioned if no leader responds for a while") {
   auto health = following(true);
   CHECK(health.answered(at(0), false));
   CHECK(health.answered(at(1'400), false));
@@ -56,7 +56,7 @@ TEST_CASE("a server has lost the others if no leader answers for a while") {
   CHECK_FALSE(health.answered(at(3'000), false));
 }
 
-TEST_CASE("a cluster gets more time to make a consumer with the second and the third try, and then less again") {
+TEST_CASE("the timeout for creating a consumer in a cluster grows for three attempts, and then resets") {
   Health health;
   for (const int limit : {750, 1'500, 3'000, 750, 1'500}) {
     health.begin(kBegin);

@@ -31,7 +31,7 @@ StreamState streamOf(const Json& json) {
 
 }  // namespace
 
-TEST_CASE("a log's tag stands in the description, and changes with nothing else") {
+TEST_CASE("a log's epoch is stored in the description, and depends on nothing else") {
   auto json = streamInfo();
   const auto first = streamOf(json);
   CHECK(first.named);
@@ -44,7 +44,7 @@ TEST_CASE("a log's tag stands in the description, and changes with nothing else"
   CHECK(streamOf(streamInfo()).log != first.log);
 }
 
-TEST_CASE("a renamed stream is another log, and has the same configuration but for its description") {
+TEST_CASE("a new epoch changes only the stream's description") {
   auto json = streamInfo();
   json["config"]["a_later_setting"] = true;
   for (const std::string begin : {"log 2 ", "log 3 "}) {
@@ -57,7 +57,7 @@ TEST_CASE("a renamed stream is another log, and has the same configuration but f
   }
 }
 
-TEST_CASE("the next tag follows the newest one, though the stream has an older one again") {
+TEST_CASE("the next epoch follows the newest one, even if the stream has reverted to an older one") {
   auto json = streamInfo();
   const auto first = streamOf(json);
   json["config"] = Json::parse(renamed(first, first.log));
@@ -69,7 +69,7 @@ TEST_CASE("the next tag follows the newest one, though the stream has an older o
   CHECK(third.log != second.log);
 }
 
-TEST_CASE("a server that has lost most of the others is not believed") {
+TEST_CASE("a server that has lost its quorum is not trusted") {
   constexpr std::int64_t kSecond = 1'000'000'000;
   const auto told = [](const char* leader, const std::vector<std::int64_t>& ages) {
     auto json = streamInfo();
@@ -88,7 +88,7 @@ TEST_CASE("a server that has lost most of the others is not believed") {
   CHECK_FALSE(told("", {0, 0, 0}));
 }
 
-TEST_CASE("a stream of others, or one that was restored, gets the tag that it has into its description") {
+TEST_CASE("the epoch of a foreign or restored stream is written into its description") {
   for (const auto& [is, becomes] : {std::pair{"", "log 1 "},
                                     {"log 2", "log 2 "},
                                     {"events of the shop", "events of the shop, log 1 "},
@@ -105,7 +105,7 @@ TEST_CASE("a stream of others, or one that was restored, gets the tag that it ha
   }
 }
 
-TEST_CASE("a stream that the plugin would make otherwise is told with what was expected") {
+TEST_CASE("a differently configured stream is reported with the expected settings") {
   auto json = streamInfo();
   CHECK(differences(streamOf(json), kTerms).empty());
   json["config"]["num_replicas"] = 3;
@@ -119,7 +119,7 @@ TEST_CASE("a stream that the plugin would make otherwise is told with what was e
   CHECK(found[1].find("duplicate_window: expected at least") == 0);
 }
 
-TEST_CASE("an error of JetStream says whether another try may help") {
+TEST_CASE("JetStream errors are classified as temporary or permanent") {
   CHECK(readStream(answer(failure(10059))).error().code == Code::NotFound);
   CHECK(readFound(answer(failure(10037))).error().code == Code::NotFound);
   CHECK(readFound(answer(failure(10059))).error().code == Code::Unavailable);
@@ -131,7 +131,7 @@ TEST_CASE("an error of JetStream says whether another try may help") {
   CHECK(readAcknowledgement(nobody).problem.code == Code::Unavailable);
 }
 
-TEST_CASE("an answer that is none is an error") {
+TEST_CASE("a malformed response is an error") {
   for (const auto* text : {"", "{", "[]", "7", "{}", R"({"error":7})", R"({"seq":"x"})", R"({"message":{}})"}) {
     CAPTURE(text);
     const Message message("answer", "", text);
@@ -141,14 +141,14 @@ TEST_CASE("an answer that is none is an error") {
   }
 }
 
-TEST_CASE("an acknowledgement has the number, and says if the message was known") {
+TEST_CASE("an acknowledgement has the number, and says if the message was a duplicate") {
   CHECK(readAcknowledgement(answer({{"stream", "sse"}, {"seq", 7}})).number == 7);
   const auto repeated = readAcknowledgement(answer({{"stream", "sse"}, {"seq", 7}, {"duplicate", true}}));
   CHECK(repeated.number == 7);
   CHECK(repeated.repeated);
 }
 
-TEST_CASE("a server that has no room is told from one that stores nothing for a moment") {
+TEST_CASE("a full server is distinguished from a temporarily unavailable one") {
   const auto code_of = [](int number, const char* text) {
     auto json = failure(number);
     json["error"]["description"] = text;
@@ -160,7 +160,7 @@ TEST_CASE("a server that has no room is told from one that stores nothing for a 
   CHECK(code_of(10077, "store is closed") == Code::Unavailable);
 }
 
-TEST_CASE("the place of a message is read from its reply subject, of older and of newer servers") {
+TEST_CASE("the position of a message is read from its reply subject, of older and of newer servers") {
   for (const auto* reply : {"$JS.ACK.sse.consumer.1.17.5.1700000000000000000.3",
                             "$JS.ACK.domain.account.sse.consumer.1.17.5.1700000000000000000.3",
                             "$JS.ACK.domain.account.sse.consumer.1.17.5.1700000000000000000.3.random"}) {
@@ -175,7 +175,7 @@ TEST_CASE("the place of a message is read from its reply subject, of older and o
   for (const auto* reply : {"", "$JS.FC.sse.consumer.x", "$JS.ACK.", "$JS.ACK.a.b.c"}) CHECK_FALSE(placeOf(reply));
 }
 
-TEST_CASE("a message that was asked for comes with its text and its headers") {
+TEST_CASE("a requested message has its payload and headers") {
   const auto found = readFound(answer({{"message",
                                         {{"subject", "sse.c.news"},
                                          {"seq", 7},

@@ -132,7 +132,7 @@ std::vector<std::uint64_t> numbersOf(const OlderEventsRead& page) {
 
 }  // namespace
 
-TEST_CASE("pages have all events of the channels and to all channels, in order, and no others") {
+TEST_CASE("pages contain exactly the channels' events and the broadcasts, in order") {
   for (const bool follows : {true, false}) {
     OldStream world;
     world.follows = follows;
@@ -149,7 +149,7 @@ TEST_CASE("pages have all events of the channels and to all channels, in order, 
   }
 }
 
-TEST_CASE("many events come by a consumer, few by questions") {
+TEST_CASE("many events are read with a consumer, and few with direct requests") {
   OldStream world;
   world.pages.begin(kLog);
   CHECK(world.readAll(0, 900, {"a"}).size() == 301);
@@ -161,7 +161,7 @@ TEST_CASE("many events come by a consumer, few by questions") {
   CHECK(world.questions < 20);
 }
 
-TEST_CASE("what a consumer did not send, or what did not arrive, is asked for") {
+TEST_CASE("messages that a consumer did not deliver are requested directly") {
   OldStream world;
   world.pages.begin(kLog);
   world.pages.read({.ticket = 1, .channels = {"a"}, .after = 0, .until = 900}, 900);
@@ -174,7 +174,7 @@ TEST_CASE("what a consumer did not send, or what did not arrive, is asked for") 
     REQUIRE(world.inboxes.size() == 1);
     CHECK(world.consumers.back()["filter_subject"] == "");
   }
-  SUBCASE("the consumer says nothing at all") { world.loop.advance(Turns::kTimeout); }
+  SUBCASE("the consumer sends nothing") { world.loop.advance(Turns::kTimeout); }
   for (int i = 0; i < 9 && !world.inboxes.empty(); ++i) world.send();
   REQUIRE(world.read.size() == 1);
   const auto numbers = numbersOf(world.read[0]);
@@ -196,7 +196,7 @@ TEST_CASE("two consumers at a time serve all clients, also where one is forgotte
   CHECK(std::ranges::none_of(world.read, &OlderEventsRead::failed));
 }
 
-TEST_CASE("a page says what the log has dropped") {
+TEST_CASE("a page reports evicted events") {
   OldStream world;
   world.first = 100;
   world.pages.begin(kLog);
@@ -204,7 +204,7 @@ TEST_CASE("a page says what the log has dropped") {
   CHECK(world.readPage(99, 200, {"a"}).lost == 0);
 }
 
-TEST_CASE("what the log drops while it is read is told before the events that are left") {
+TEST_CASE("an eviction during a read is reported before the remaining events") {
   OldStream world;
   world.pages.begin(kLog);
   world.pages.read({.ticket = 1, .channels = {"a"}, .after = 0, .until = 900}, 900);
@@ -221,18 +221,18 @@ TEST_CASE("what the log drops while it is read is told before the events that ar
   CHECK(numbersOf(behind).front() == 303);
 }
 
-TEST_CASE("what was read ahead of a channel counts no more once it is deleted") {
+TEST_CASE("prefetched events are discarded when their channel is deleted") {
   OldStream world;
   world.pages.begin(kLog);
   const auto upto = world.readPage(0, 900, {"a"}).upto;
   const auto asked = world.questions;
   std::erase_if(world.stream, [](const auto& each) { return each.second == "sse.c.a"; });
-  SUBCASE("another one was") {
+  SUBCASE("another channel is deleted") {
     world.pages.forget("b", 901);
     CHECK(world.readPage(upto, 900, {"a"}).batch.events.size() > 10);
     CHECK(world.questions <= asked + 2);
   }
-  SUBCASE("this one was") {
+  SUBCASE("this channel is deleted") {
     world.pages.forget("a", 901);
     CHECK(world.readPage(upto, 900, {"a"}).batch.events.empty());
   }
@@ -291,7 +291,7 @@ TEST_CASE("few requests for large messages are in flight, and lost ones do not b
   CHECK(in_flight.size() == RequestWindow::kMax);
 }
 
-TEST_CASE("a page that cannot be read has failed, and one without a connection waits for the next") {
+TEST_CASE("an unreadable page fails, and a page without a connection waits for the reconnect") {
   OldStream world;
   world.pages.read({1, {"a"}, 10, 20}, 900);
   CHECK(world.read.empty());

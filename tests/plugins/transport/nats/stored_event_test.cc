@@ -28,7 +28,7 @@ Entry readBack(Message message) {
 
 }  // namespace
 
-TEST_CASE("a name comes back from its part of a subject, and most names are their own part") {
+TEST_CASE("a name survives encoding in a subject, and most names need no escapes") {
   for (const std::string name :
        {"news", "orders.42", "a/b c?&=", ".a..b.", "*", ">", "t\xC3\xA4xt", "a=20b", "\x01\x7f"}) {
     CAPTURE(name);
@@ -66,14 +66,14 @@ TEST_CASE("an event is stored and read back as it was") {
   }
 }
 
-TEST_CASE("a mark comes back from the headers, and a key does not") {
+TEST_CASE("a mark is restored from the headers, but a key is not") {
   Entry event{.channel = "c", .idempotency = std::string(24, '\xAF')};
   CHECK(readBack(stored("sse", event.view(), kPublish, "")).idempotency.empty());
   event.idempotency += '\0';
   CHECK(readBack(stored("sse", event.view(), kPublish, "")).idempotency == event.idempotency);
 }
 
-TEST_CASE("headers that no node has written are no mark") {
+TEST_CASE("foreign headers are not parsed as a mark") {
   const std::string digits(32, 'A');
   const auto mark_of = [](const char* origin, const std::string& name, const std::string& content) {
     auto message = plain("sse.c.news", "data: 1\n");
@@ -89,7 +89,7 @@ TEST_CASE("headers that no node has written are no mark") {
   CHECK(mark_of("0.nodenode.1", digits, digits + "Ax").empty());
 }
 
-TEST_CASE("an event to several channels that has one is stored as older versions know it") {
+TEST_CASE("a multi-channel event with one channel is stored in the format of older versions") {
   const Entry event{.kind = EventKind::Several, .channel = "\x02room/1", .body = "data: 1\n"};
   auto message = stored("sse", event.view(), kPublish, "");
   CHECK(message.subject() == "sse.c.=02room/1");
@@ -104,7 +104,7 @@ TEST_CASE("a stored event names the publish that it comes from") {
   CHECK(publish->ticket == kPublish.ticket);
 }
 
-TEST_CASE("a repeated publish is told by its key, and another content by what follows the key") {
+TEST_CASE("a retry is detected by its key, and different content by its digest") {
   const std::string key(16, 'k');
   const Entry event{.channel = "c", .idempotency = key + "11111111"};
   const auto message = stored("sse", event.view(), kPublish, "");
@@ -124,7 +124,7 @@ TEST_CASE("text of another program becomes an event's data, line by line") {
   CHECK(events.size() == 0);
 }
 
-TEST_CASE("an event of a kind that only a later version knows is missing, never public") {
+TEST_CASE("an event of an unknown kind becomes a hole, and is never delivered") {
   for (const std::string subject : {"sse.c.news", "sse.b", "sse.p.news"}) {
     for (const std::string mark : {"6.nodenode.1", "5.nodenode.1", "99999.nodenode.1.more"}) {
       auto message = plain(subject, "data: secret\n");
@@ -136,7 +136,7 @@ TEST_CASE("an event of a kind that only a later version knows is missing, never 
   }
 }
 
-TEST_CASE("what the server forbids is told by the subject, and a long one may lack its end") {
+TEST_CASE("a permission error is matched by its subject, which may be truncated") {
   const std::string text = R"(Permissions Violation for Publish to "sse.c.news")";
   CHECK(forbids(text, "sse.c.news"));
   CHECK_FALSE(forbids(text, "sse.c.new"));

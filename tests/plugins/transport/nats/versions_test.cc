@@ -5,7 +5,7 @@
 
 using namespace sse::nats;
 
-TEST_CASE("servers of a cluster are told if they are older than the good version") {
+TEST_CASE("clustered servers below the minimum version are reported") {
   const auto greeting = [](const std::string& version, const std::string& more) {
     return "INFO {\"server_name\":\"s1\",\"version\":\"" + version + "\"" + more + "} \r\n";
   };
@@ -23,7 +23,7 @@ TEST_CASE("servers of a cluster are told if they are older than the good version
   CHECK_FALSE(purgesSafely(""));
 }
 
-TEST_CASE("what is no greeting of a server tells nothing") {
+TEST_CASE("a malformed server greeting is ignored") {
   for (const auto* text :
        {"", "{", "INFO {}", "HTTP/1.1 400 Bad Request\r\n", "INFO []", "INFO {\"version\":7,\"cluster\":{}}"})
     CHECK(tooOld(text).empty());

@@ -41,7 +41,7 @@ TEST_CASE("an event of every kind is read as it was stored") {
   }
 }
 
-TEST_CASE("a mark is stored behind the channels and before the body, where scripts look, and a key is not stored") {
+TEST_CASE("a mark is stored after the channels and before the body, where scripts look, and a key is not stored") {
   EventView event;
   event.kind = EventKind::Several;
   event.channel = "a";
@@ -60,7 +60,7 @@ TEST_CASE("a mark is stored behind the channels and before the body, where scrip
   CHECK(texts.size() == expected.size() - 2);
 }
 
-TEST_CASE("an event of a later version's kind is a hole and is shown to nobody") {
+TEST_CASE("an event of an unknown kind becomes a hole, and is never delivered") {
   const auto entry = entryOf("43-1", {"private", "news", "by", "aaaaaaaa.7", "body", "data: secret\n"});
   const auto stored = storedEventOf(*entry);
   REQUIRE(stored);
@@ -70,20 +70,20 @@ TEST_CASE("an event of a later version's kind is a hole and is shown to nobody")
   CHECK(stored->event.body.empty());
 }
 
-TEST_CASE("what a later version adds to a known kind is passed over") {
+TEST_CASE("unknown fields of a known kind are ignored") {
   const auto entry = entryOf("43-1", {"event", "news", "colour", "red", "body", "data: 1\n"});
   const auto stored = storedEventOf(*entry);
   REQUIRE(stored);
   CHECK(stored->event.body == "data: 1\n");
 }
 
-TEST_CASE("what is no event is left out") {
+TEST_CASE("an entry that is not an event is skipped") {
   for (const auto* text : {"$2\r\nhi\r\n", "*0\r\n", "*-1\r\n", ":7\r\n", "*2\r\n$3\r\n1-1\r\n*0\r\n",
                            "*2\r\n$1\r\nx\r\n*2\r\n$5\r\nevent\r\n$1\r\nc\r\n", "*2\r\n:1\r\n:2\r\n"}) {
     CHECK_FALSE(storedEventOf(*replyOf(text)));
   }
 }
 
-TEST_CASE("the bytes of an Idempotency-Key are written as digits") {
+TEST_CASE("the bytes of an Idempotency-Key are written in hexadecimal") {
   CHECK(hexOf(std::string_view("\0\xAF", 2)) == "00af");
 }

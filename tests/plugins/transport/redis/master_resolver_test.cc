@@ -45,13 +45,13 @@ struct Sought {
 
 }  // namespace
 
-TEST_CASE("most sentinels say which server is the master") {
+TEST_CASE("the master is the server that most sentinels report") {
   Sought world;
   world.one.master = {"10.0.0.2", "6379"};
   CHECK(world.find()->endpoint == Endpoint{"10.0.0.1", 6379});
 }
 
-TEST_CASE("sentinels name servers by IPv6, too") {
+TEST_CASE("sentinels can report IPv6 addresses") {
   Sought world;
   for (auto* stub : {&world.one, &world.two, &world.three}) stub->master = {"::1", "16379"};
   const auto place = world.find();
@@ -76,7 +76,7 @@ TEST_CASE("dead sentinels delay only the first search, and only briefly" * docte
   CHECK(world.took < Duration(400));
 }
 
-TEST_CASE("sentinels that are back count again") {
+TEST_CASE("recovered sentinels are used again") {
   Sought world;
   world.two.silent = world.three.silent = true;
   REQUIRE(world.find());
@@ -88,7 +88,7 @@ TEST_CASE("sentinels that are back count again") {
   CHECK(moved->host == "10.0.0.2");
 }
 
-TEST_CASE("a master that no sentinel knows is named") {
+TEST_CASE("the error names redis.master if no sentinel knows that master") {
   Sought world;
   for (auto* stub : {&world.one, &world.two, &world.three}) stub->master = {};
   const auto place = world.find();
@@ -96,7 +96,7 @@ TEST_CASE("a master that no sentinel knows is named") {
   CHECK(place.error().text.find("redis.master") != std::string::npos);
 }
 
-TEST_CASE("where connecting to a sentinel fails at once, the reason is told") {
+TEST_CASE("an immediate failure to connect to a sentinel is reported with its reason") {
   Sought world;
   world.terms.sentinels = {{"sentinel", 26379}};
   world.terms.names = [](const std::string&) { return std::vector<std::string>{"nonsense"}; };
@@ -105,7 +105,7 @@ TEST_CASE("where connecting to a sentinel fails at once, the reason is told") {
   CHECK(place.error().text == "sentinel nonsense:26379: expected a numeric address, got \"nonsense\"");
 }
 
-TEST_CASE("a sentinel's new master is told, and the known one counts where they disagree") {
+TEST_CASE("a new master is reported, and the current one is kept if the sentinels disagree") {
   Sought world;
   world.three.drop();
   world.terms.sentinels.pop_back();
@@ -127,7 +127,7 @@ TEST_CASE("a sentinel's new master is told, and the known one counts where they 
   CHECK(moved->host == "10.0.0.2");
 }
 
-TEST_CASE("every address of a name is tried, and the one that was right comes first from then on") {
+TEST_CASE("all addresses of a host are tried, and the working one is preferred afterward") {
   Sought world;
   world.terms.sentinels.clear();
   world.terms.servers = {{"redis", 6379}};

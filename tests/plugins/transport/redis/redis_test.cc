@@ -62,7 +62,7 @@ std::string entry() {
 
 }  // namespace
 
-TEST_CASE("a publisher gets the number once the event has come back") {
+TEST_CASE("a publisher gets the number once the event has been read back") {
   World world;
   world.storeUnread();
   world.server.entries = entry();
@@ -78,7 +78,7 @@ TEST_CASE("a publisher gets the number of an event that the log has dropped befo
   CHECK(world.outcome().id.number == 7);
 }
 
-TEST_CASE("a publish whose answer was lost is found in the log") {
+TEST_CASE("a publish whose response was lost is found in the log") {
   World world;
   world.start();
   world.server.append = [&](const auto&) {
@@ -92,7 +92,7 @@ TEST_CASE("a publish whose answer was lost is found in the log") {
   CHECK(world.server.appended.size() == 1);
 }
 
-TEST_CASE("a publish whose answer was lost and that is not in the log is refused, and never sent again") {
+TEST_CASE("a publish whose response was lost and that is not in the log is rejected, and never sent again") {
   World world;
   world.start();
   world.server.append = [&](const auto&) {
@@ -107,7 +107,7 @@ TEST_CASE("a publish whose answer was lost and that is not in the log is refused
   CHECK(world.server.appended.size() == 1);
 }
 
-TEST_CASE("a publish that Redis refused for now is sent again") {
+TEST_CASE("a publish that Redis rejected temporarily is retried") {
   World world;
   world.start();
   world.server.append = [&](const auto&) {
@@ -120,7 +120,7 @@ TEST_CASE("a publish that Redis refused for now is sent again") {
   CHECK(world.server.appended.size() == 2);
 }
 
-TEST_CASE("publishes that Redis refused in two calls are sent again in their order") {
+TEST_CASE("publishes that Redis rejected in two calls are sent again in their order") {
   World world;
   world.start();
   world.server.append = [&](const auto&) { return world.server.appended.size() <= 2 ? "-OTHERLOG\r\n" : ""; };
@@ -132,7 +132,7 @@ TEST_CASE("publishes that Redis refused in two calls are sent again in their ord
   CHECK(publishes == RedisStub::Words{"aaaaaaaa.1", "aaaaaaaa.2"});
 }
 
-TEST_CASE("a publisher who waited behind others is told so, and not a problem that is over") {
+TEST_CASE("a queued publish fails with the backlog as its reason, not with an earlier error") {
   World world(nlohmann::json{{"redis.timeout", 100}});
   world.start();
   for (const auto ticket : {1U, 2U, 3U}) world.offer(ticket);
@@ -174,7 +174,7 @@ TEST_CASE("a master without replicas is left for the one that the sentinels name
   plugin.stop();
 }
 
-TEST_CASE("a server that stores nothing is told once, until it does again for some seconds") {
+TEST_CASE("a server that rejects writes causes one warning, until writes have succeeded for some seconds") {
   for (const std::string problem :
        {"OOM command not allowed", "MISCONF Errors writing to the AOF file", "NOREPLICAS Not"}) {
     World world;
@@ -196,7 +196,7 @@ TEST_CASE("a server that stores nothing is told once, until it does again for so
   }
 }
 
-TEST_CASE("a refused publish is answered at once, and the reason is told") {
+TEST_CASE("a rejected publish fails at once, and its reason is reported") {
   World world;
   const auto warned = world.host.bus().record<Warned>();
   world.start();
@@ -207,7 +207,7 @@ TEST_CASE("a refused publish is answered at once, and the reason is told") {
   CHECK(warned->front().text.find("OOM") != std::string::npos);
 }
 
-TEST_CASE("a server that says nothing is left, and the publisher told in time") {
+TEST_CASE("a silent server is disconnected, and the publish times out") {
   World world;
   world.start();
   world.offer();
@@ -216,7 +216,7 @@ TEST_CASE("a server that says nothing is left, and the publisher told in time") 
   CHECK(world.outcome().problem.code == Code::Unavailable);
 }
 
-TEST_CASE("a server that cannot keep the log is not used, and the reason is told") {
+TEST_CASE("an unsuitable server is not used, and the reason is reported") {
   for (const auto& [line, reason] :
        {std::pair{"redis_mode:sentinel", "redis.sentinels"}, std::pair{"server_mode:sentinel", "redis.sentinels"},
         std::pair{"redis_version:6.2.7", "Redis 7 or newer"}, std::pair{"role:slave", "a replica"},

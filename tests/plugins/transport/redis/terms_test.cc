@@ -26,7 +26,7 @@ bool says(const std::string& text, std::string_view part) { return text.find(par
 
 }  // namespace
 
-TEST_CASE("an address has a host and perhaps a port") {
+TEST_CASE("an address has a host and an optional port") {
   CHECK(*Endpoint::of("redis-1:7000", 6379) == Endpoint{"redis-1", 7000});
   CHECK(*Endpoint::of("redis-1", 6379) == Endpoint{"redis-1", 6379});
   CHECK(*Endpoint::of("[::1]:7000", 6379) == Endpoint{"::1", 7000});
@@ -34,7 +34,7 @@ TEST_CASE("an address has a host and perhaps a port") {
   for (const auto* text : {"", ":7000", "a:0", "a:b", "a:70000", "[::1"}) CHECK_FALSE(Endpoint::of(text, 6379));
 }
 
-TEST_CASE("a setting that cannot be is named") {
+TEST_CASE("the error names an invalid setting") {
   CHECK(problemOf({}).empty());
   CHECK(says(problemOf({{"redis.servers", {"a:b"}}}), "redis.servers: expected host:port"));
   CHECK(says(problemOf({{"redis.sentinels", {"a:b"}}}), "redis.sentinels: expected host:port"));

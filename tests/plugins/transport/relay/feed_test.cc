@@ -76,7 +76,7 @@ struct Sender {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Sender, "a peer gets the own events beyond what it has, and then new ones") {
+TEST_CASE_FIXTURE(Sender, "a peer receives the local events that it lacks, and then new ones") {
   publish(3);
   take("d", 7);
   CHECK(answer({Scope::Own, {{tagOf("a"), 1}}}) == "events 2 3 to 4, checkpoint a4, caught a:3");
@@ -84,21 +84,21 @@ TEST_CASE_FIXTURE(Sender, "a peer gets the own events beyond what it has, and th
   CHECK(sent(feed) == "events 5 to 5");
 }
 
-TEST_CASE_FIXTURE(Sender, "a lost range comes before the events that are kept among the lost ones") {
+TEST_CASE_FIXTURE(Sender, "a lost range precedes the retained events within it") {
   publish(5);
   journal.drop(2);
   journal.drop(4);
   CHECK(answer({}) == "lost 4, events 1 3 5 to 5, checkpoint a5, caught a:5");
 }
 
-TEST_CASE_FIXTURE(Sender, "if the newest own events are lost, the peer is told that it need not wait for them") {
+TEST_CASE_FIXTURE(Sender, "if the newest local events are lost, the peer is notified that it need not wait for them") {
   answer({});
   publish(2);
   journal.forget(2);
   CHECK(sent(feed) == "lost 2, reached a:2");
 }
 
-TEST_CASE_FIXTURE(Sender, "the rest has the epochs that the Want does not except, and no own event twice") {
+TEST_CASE_FIXTURE(Sender, "a full sync has all epochs that the Want does not exclude, and no local event twice") {
   take("d", 5);
   publish(1);
   take("d", 6);
@@ -110,7 +110,7 @@ TEST_CASE_FIXTURE(Sender, "the rest has the epochs that the Want does not except
   CHECK(sent(feed).empty());
 }
 
-TEST_CASE_FIXTURE(Sender, "checkpoints are handed on with the events that they belong to, each once") {
+TEST_CASE_FIXTURE(Sender, "checkpoints are forwarded with the events that they belong to, each once") {
   for (const std::uint64_t position : {3, 8}) journal.keepCheckpoint({tagOf("d"), position, {}});
   const Want rest{Scope::All, {{tagOf("d"), 5}}};
   CHECK(answer({}) == "checkpoint a0, caught a:0");
@@ -118,12 +118,12 @@ TEST_CASE_FIXTURE(Sender, "checkpoints are handed on with the events that they b
   CHECK(answer(rest) == "checkpoint a0, caught a:0");
 }
 
-TEST_CASE_FIXTURE(Sender, "a second Want has to wait for the answer to the first") {
+TEST_CASE_FIXTURE(Sender, "a second Want has to wait for the response to the first") {
   CHECK(feed.want(Want{}, theirs));
   CHECK_FALSE(feed.want(Want{}, theirs));
 }
 
-TEST_CASE_FIXTURE(Sender, "links that keep up are given the same bytes") {
+TEST_CASE_FIXTURE(Sender, "links that keep up share the same bytes") {
   VectorFeed other(journal, counters, last);
   answer({});
   other.want(Want{}, theirs);
@@ -132,21 +132,21 @@ TEST_CASE_FIXTURE(Sender, "links that keep up are given the same bytes") {
   CHECK(feed.next()->frames == other.next()->frames);
 }
 
-TEST_CASE_FIXTURE(Sender, "an event that no peer would take is a lost range") {
+TEST_CASE_FIXTURE(Sender, "an event that no peer would accept becomes a lost range") {
   journal.append("news", "data: no end of line");
   publish(1);
   CHECK(answer({}) == "lost 1, events 2 to 2, checkpoint a2, caught a:2");
 }
 
 // A v1 peer whose link breaks between two frames goes on behind the position that the first one names.
-TEST_CASE_FIXTURE(Sender, "no frame for a v1 peer names a position behind a hole that follows it") {
+TEST_CASE_FIXTURE(Sender, "no frame for a v1 peer names a position beyond a hole that follows it") {
   SUBCASE("of events that are no longer kept") {
     publish(6);
     journal.drop(2);
     journal.drop(4);
     CHECK(answerV1(Scope::Own) == "events 1 3 to 3, hole 4, events 5 6 to 6, filled");
   }
-  SUBCASE("of events that the peer cannot take") {
+  SUBCASE("of events that the peer cannot accept") {
     theirs.released.labels = false;
     publish(2);
     journal.append({.kind = EventKind::Several, .channel = "news", .body = "data: 3\n", .more_channels = "b\n"});
@@ -155,14 +155,14 @@ TEST_CASE_FIXTURE(Sender, "no frame for a v1 peer names a position behind a hole
   }
 }
 
-TEST_CASE_FIXTURE(Sender, "a v1 peer that asks for everything gets floors in parts, and checkpoints") {
+TEST_CASE_FIXTURE(Sender, "a v1 peer that requests everything gets floors in parts, and checkpoints") {
   take("d", 7);
   journal.setFloors({{tagOf("d"), 3}}, 1500);
   journal.keepCheckpoint({tagOf("d"), 7, {}});
   CHECK(answerV1(Scope::All) == "events 7 to 1, floors of 1024, floors of 476, checkpoint d7, filled");
 }
 
-TEST_CASE("only a v1 peer that is starting is told no root, so only that one copies everything") {
+TEST_CASE("the root is omitted only for a starting v1 peer, so only that peer copies everything") {
   for (const bool starting : {true, false}) {
     Hello theirs;
     theirs.tag = tagOf("b");

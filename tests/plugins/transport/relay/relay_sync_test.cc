@@ -39,7 +39,7 @@ constexpr Duration kCopyTimeout{60'000};
 
 }  // namespace
 
-TEST_CASE("a new node takes everything from one peer and only the rest from the others") {
+TEST_CASE("a new node copies everything from one peer and only the rest from the others") {
   PollLoop loop;
   Node a(loop, "a", "aaaa");
   Node b(loop, "b", "bbbb");
@@ -66,14 +66,14 @@ TEST_CASE("a new node takes everything from one peer and only the rest from the 
   CHECK(c.repeats == 0);
 }
 
-TEST_CASE("a new node learns what its source has lost before it gets the events behind that") {
+TEST_CASE("a new node learns what its source has lost before it receives the later events") {
   PollLoop loop;
   Node a(loop, "a", "aaaa");
   a.ready();
   for (const auto* body : {"1", "2", "3"}) a.publish(body);
   a.journal().forget(2);
-  SUBCASE("from a node of today") {}
-  SUBCASE("from a v1 node, which tells it afterwards") {
+  SUBCASE("from a current node") {}
+  SUBCASE("from a v1 node, which reports it afterwards") {
     speakV1(a);
     a.journal().setFloors({{a.tag(), 2}}, 0);
   }
@@ -83,7 +83,7 @@ TEST_CASE("a new node learns what its source has lost before it gets the events 
   CHECK(c.journal().bodies() == std::vector<std::string>{"hole aaaa0000 2", "data: 3\n"});
 }
 
-TEST_CASE("a node in its first sync is no source, and is asked for the rest when it shows more") {
+TEST_CASE("a node is not a source during its first sync, but is queried once it reports more events") {
   PollLoop loop;
   PollLoop sources;  // stands still while d asks c, so that the sync of c is not over before
   Node a(sources, "a", "aaaa");
@@ -101,7 +101,7 @@ TEST_CASE("a node in its first sync is no source, and is asked for the rest when
   REQUIRE(loop.runUntil([&] { return sources.turn(0), d.journal().size() == 40; }, kCopyTimeout));
 }
 
-TEST_CASE("if the source dies, the next one sends only what has not come") {
+TEST_CASE("if the source dies, the next one sends only the missing events") {
   PollLoop loop;
   Node b(loop, "b", "bbbb");
   Node c(loop, "c", "cccc");
@@ -124,7 +124,7 @@ TEST_CASE("if the source dies, the next one sends only what has not come") {
   CHECK_FALSE(syncs->back().running);
 }
 
-TEST_CASE("nothing counts of a copy from a v1 node that breaks") {
+TEST_CASE("an interrupted copy from a v1 node is discarded") {
   PollLoop loop;
   Node c(loop, "c", "cccc");
   const auto& received = c.host.metrics().counter("sse_relay_events_received_total", "");
@@ -140,7 +140,7 @@ TEST_CASE("nothing counts of a copy from a v1 node that breaks") {
   CHECK(c.journal().size() == 0);
 }
 
-TEST_CASE("of a copy from a v1 node that is larger than the budget, the oldest part is a lost range") {
+TEST_CASE("if a copy from a v1 node exceeds the budget, its oldest part becomes a lost range") {
   PollLoop loop;
   Node a(loop, "a", "aaaa");
   Node c(loop, "c", "cccc");
@@ -154,7 +154,7 @@ TEST_CASE("of a copy from a v1 node that is larger than the budget, the oldest p
   CHECK(c.journal().size() == 4);
 }
 
-TEST_CASE("a node that became ready alone takes its history from the first that it meets") {
+TEST_CASE("a node that became ready alone copies the history from the first peer that it meets") {
   PollLoop loop;
   Node a(loop, "a", "aaaa");
   Node b(loop, "b", "bbbb");
@@ -171,7 +171,7 @@ TEST_CASE("a node that became ready alone takes its history from the first that 
   CHECK(b.holes.empty());
 }
 
-TEST_CASE("two nodes that became ready alone and meet late wait for nobody and have what both published") {
+TEST_CASE("two nodes that became ready alone exchange their events without waiting when they meet") {
   PollLoop loop;
   Node a(loop, "a", "aaaa");
   Node b(loop, "b", "bbbb");
@@ -188,7 +188,7 @@ TEST_CASE("two nodes that became ready alone and meet late wait for nobody and h
   REQUIRE(loop.runUntil([&] { return a.has("from b") && b.has("from a"); }));
 }
 
-TEST_CASE("what a node told to one peer alone before it was gone comes to the others from that one") {
+TEST_CASE("a dead node's events that reached only one peer are forwarded to the others") {
   PollLoop loop;
   Node a(loop, "a", "aaaa");
   Node b(loop, "b", "bbbb");
@@ -217,7 +217,7 @@ TEST_CASE("what a node told to one peer alone before it was gone comes to the ot
   CHECK(refillsOf(c) == 1);
 }
 
-TEST_CASE("a peer is asked for the events of a linked node only when that link has been silent for a second") {
+TEST_CASE("a linked node's events are requested from a peer only after a second of silence on its link") {
   PollLoop loop;
   Node a(loop, "a", "aaaa");
   Node b(loop, "b", "bbbb");
@@ -234,7 +234,7 @@ TEST_CASE("a peer is asked for the events of a linked node only when that link h
   CHECK(loop.runUntil([&] { return b.has("2"); }));
 }
 
-TEST_CASE("a node that may have forgotten epochs asks for new ones, and not for old ones that it does not know") {
+TEST_CASE("a node that may have forgotten epochs requests new ones, but not old ones that it does not know") {
   PollLoop loop;
   Node a(loop, "a", "aaaa");
   Node b(loop, "b", "bbbb");
