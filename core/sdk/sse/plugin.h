@@ -13,7 +13,7 @@ class Host;
 /// What `Plugin::ready` answers: whether the node may count on the plugin, and why not.
 struct Readiness {
   bool ready = true;
-  std::string reason;  ///< shown on /readyz and /status when not ready
+  std::string reason;  ///< shown in the log and /status when not ready
 };
 
 /// A plugin instance. Made by its descriptor's `create`, owned by the kernel, freed only by its descriptor's `destroy`.
