@@ -86,7 +86,7 @@ describe('nodes that share an outbox', { concurrency: true }, () => {
     'a node does not warn about a released reader in its cluster, which can also take over its lease',
     async (stage, release) => {
       const database = await server.database();
-      const redis = { servers: [(await redisServer(stage)).address] };
+      const redis = { servers: [(await redisServer(stage)).address], batch: false };
       const config = (/** @type {string} */ name) => reading(database, { node: { name }, transport: 'redis', redis });
       const node = await stage.node(config('new'));
       await readerOf([node]);
