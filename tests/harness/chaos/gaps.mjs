@@ -32,7 +32,11 @@ function storageCauses(reader, { losses }) {
     if (suspected) return { from, until, maxGaps: holes };
     // A reader whose position was lost receives a gap for that. It may then read the log again, with all its holes.
     if (holes) return { from, until, maxGaps: 1 + earlierLosses + holes };
-    return { from, until, maxGaps: earlierLosses + maxGapsWhileNodesDiffer(reader, from, until), skipsEvents: true };
+    // A reader that returns late continues with what its node has in memory, which starts elsewhere for each channel.
+    const returned = reader.received.find(({ at }) => at > until);
+    const end = returned?.gap?.includes('"unknown-position"') ? returned.at : until;
+    const maxGaps = earlierLosses + maxGapsWhileNodesDiffer(reader, from, end);
+    return { from, until: end, maxGaps, skipsEvents: true };
   });
 }
 
