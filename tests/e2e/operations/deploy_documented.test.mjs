@@ -29,7 +29,7 @@ async function waitForOutput(shell, text) {
 
 for (const [transport, prepare] of Object.entries(storages)) {
   scenario(
-    `${transport}: the cluster of docs/deploy.md needs a token, and delivers an event across nodes`,
+    `${transport}: the cluster of docs/deploy.md needs a token, and a subscriber resumes after its node is killed`,
     async (stage) => {
       const guide = await GuideProject.create(stage, 'docs/deploy.md');
       guide.save('storage-url', `${await prepare(stage, guide)}\n`);
@@ -38,12 +38,25 @@ for (const [transport, prepare] of Object.entries(storages)) {
       assert.doesNotMatch(await guide.shell('sse-cluster check node.json 2>&1'), /warning/);
 
       const commands = guide.code('--node.name').trim().split('\n');
-      await Promise.all(commands.map((command) => waitForOutput(guide.spawn(command), ' ready: ')));
+      const nodes = commands.map((command) => guide.spawn(command));
+      await Promise.all(nodes.map((node) => waitForOutput(node, ' ready: ')));
 
       const requests = guide.code('token jwt');
       const anonymous = await guide.shell(requests.replaceAll('-H "$auth"', ''));
       assert.equal(anonymous.match(/"status":401/g)?.length, 2, anonymous);
-      await waitForOutput(guide.spawn(requests), guide.expected);
+      const subscriber = guide.spawn(requests);
+      await waitForOutput(subscriber, guide.expected);
+
+      nodes[2].crash();
+      await subscriber.exited;
+      const [, lastId] = subscriber.stdout.match(/id: (\S+)\ndata: hello/);
+      const [login] = requests.split('\n');
+      const resumed = guide.spawn(`${login}\n${guide.code('LAST_ID').replace('LAST_ID', lastId)}`);
+      await waitForOutput(resumed, 'data: again');
+      assert.doesNotMatch(resumed.stdout, /data: hello|event: gap/);
+
+      const status = JSON.parse(await guide.shell(guide.code('--admin')));
+      assert.equal(status.node.name, 'a');
     },
     { seconds: 120, skip: transport === 'postgres' && missing },
   );
