@@ -72,6 +72,16 @@ describe('the format of a Redis log', { concurrency: 3 }, () => {
     );
   }
 
+  for (const missing of ['-@sortedset', '-getrange']) {
+    scenario(`a new log has no batches if the node's ACL has ${missing}`, async (stage) => {
+      const server = await redisServer(stage, []);
+      await server.cli('acl', 'setuser', 'sse', 'on', '>secret', '~{sse}:*', '+@all', missing);
+      const node = await startNode(stage, server, { user: 'sse', password: 'secret' });
+      await assertShared(stage, [node], 'c');
+      assert.equal(await formatOf(server), entries);
+    });
+  }
+
   scenario('nodes with redis.batch=false or redis.pack follow a log with batches', async (stage) => {
     const server = await redisServer(stage, []);
     const nodes = [];

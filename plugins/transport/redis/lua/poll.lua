@@ -8,7 +8,8 @@
 --- receive a gap.
 ---
 --- The format of a new log is `batches`, `entries` or `default`. A node sends `default` if it has seen no log yet and
---- no option decides. That means batches, unless the metadata of a log without batches still exists.
+--- no option decides. That means batches, unless the metadata of a log without batches still exists, or the node's
+--- ACL does not permit batches.
 ---
 --- Redis::LogStatus describes the result.
 ---
@@ -42,8 +43,14 @@ local function switchToBatches(keysUntil)
   state.batched, boundary = batched, last
 end
 
+-- An ACL that was written for a log without batches may lack the commands that only batches need.
+local function mayUseBatches()
+  local absent = keyPrefix .. new .. ':probe:'
+  return pcall(redis.call, 'ZCARD', absent) and pcall(redis.call, 'GETRANGE', absent, 0, 0)
+end
+
 if not state.tag or (bytes > 0 and redis.call('EXISTS', log) == 0) then
-  local has_batches = ARGV[13] == 'batches' or (ARGV[13] == 'default' and (boundary or not state.tag))
+  local has_batches = ARGV[13] == 'batches' or (ARGV[13] == 'default' and (boundary or not state.tag) and mayUseBatches())
   redis.call('DEL', log)
   redis.call('HDEL', head, 'batched', 'keys_new', 'keys_old', 'orphans')
   bytes, boundary, state = 0, nil, {tag = new, born = new, since = last, run = run}
