@@ -34,6 +34,7 @@ bool nextBracketCloses(std::string_view rest) {
 
 /// Spells out JavaScript's `[]` and `[^]`, in which RE2 would read the `]` as the first member of a longer class.
 /// That reading is kept for a class such as `[^]]`, which Python and Go allow but JavaScript's Unicode mode does not.
+/// It is also kept for the POSIX idioms `[][...]` and `[^][]`, which would be pointless in JavaScript.
 std::string withExplicitEmptyClasses(std::string_view rest) {
   std::string result;
   bool in_class = false;
@@ -41,8 +42,9 @@ std::string withExplicitEmptyClasses(std::string_view rest) {
     if (!in_class && (rest.starts_with("[]") || rest.starts_with("[^]"))) {
       const auto start = rest.substr(0, rest.find(']') + 1);
       const std::string_view spelled_out = start == "[]" ? R"([^\s\S])" : R"([\s\S])";
+      const bool is_posix_idiom = rest.starts_with("[][") || rest.starts_with("[^][]");
       rest.remove_prefix(start.size());
-      in_class = nextBracketCloses(rest);
+      in_class = is_posix_idiom || nextBracketCloses(rest);
       result += in_class ? start : spelled_out;
     } else {
       const auto token = takeRegexToken(rest, in_class);

@@ -42,7 +42,9 @@ const sequence = (/** @type {number} */ depth) => repeat(1, 3, () => term(depth)
 scenario(
   `random patterns match the same strings as Node's RegExp (SSE_SEED=${seed})`,
   async (stage) => {
-    const patterns = Array.from({ length: 400 }, () => pick(['', '^']) + sequence(0) + pick(['', '$']));
+    const candidates = Array.from({ length: 400 }, () => pick(['', '^']) + sequence(0) + pick(['', '$']));
+    // These spellings have their POSIX meaning, as the README says.
+    const patterns = candidates.filter((pattern) => !pattern.includes('[][') && !pattern.includes('[^][]'));
     const rules = patterns.map((pattern, i) => ({
       channels: [`c${i}`],
       schema: { properties: { matching: { items: { pattern } }, others: { items: { not: { pattern } } } } },

@@ -56,6 +56,14 @@ TEST_CASE("brackets that are not an empty class keep their meaning in RE2's synt
   CHECK(regexFinds(R"(^\Q[]\E\[]$)", "[][]"));
 }
 
+TEST_CASE("the POSIX spelling of a class of both brackets keeps its meaning") {
+  CHECK(regexFinds("^[^][]+$", "abc"));
+  CHECK(!regexFinds("^[^][]*$", "["));
+  CHECK(regexFinds("[][]", "a]"));
+  CHECK(regexFinds("^[][a-z]+$", "a[i]"));
+  CHECK(regexFinds("^[^][a-z]$", "[b"));
+}
+
 TEST_CASE("a match cannot start inside a character") {
   CHECK(!regexFinds("\\B", "aéa"));
   CHECK(regexFinds("\\B", "a\néa"));
