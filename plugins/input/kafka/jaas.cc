@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <string_view>
 
 namespace sse::kafka {
 namespace {
@@ -11,10 +12,20 @@ namespace {
 /// Reads tokens as Kafka does with `java.io.StreamTokenizer`, but allows more characters in unquoted words.
 class JaasTokenizer {
  public:
-  explicit JaasTokenizer(std::string_view text) : rest_(text) {}
+  /// Without `has_java_escapes`, a backslash in a quoted string only makes the next character literal.
+  JaasTokenizer(std::string_view text, bool has_java_escapes) : rest_(text), has_java_escapes_(has_java_escapes) {}
 
   /// Whether the login module's options have ended. The semicolon after them is optional.
-  bool atEnd() { return skip(';') || rest_.empty(); }
+  bool atEnd() {
+    skipSpaceAndComments();
+    return rest_.empty() || rest_.starts_with(';');
+  }
+
+  /// Consumes the semicolon after the options, and returns whether the text ends with it, as Java requires.
+  bool skipFinalSemicolon() { return skip(';') && atEnd() && rest_.empty(); }
+
+  /// Whether a backslash has preceded a character other than a quote or a backslash.
+  [[nodiscard]] bool hasUnusualEscape() const { return has_unusual_escape_; }
 
   /// Consumes the next token if it is `symbol`.
   bool skip(char symbol) {
@@ -63,10 +74,11 @@ class JaasTokenizer {
       if (next == quote) return value;
       if (next != '\\' || rest_.empty()) {
         value += next;
-      } else if (startsWithOctalDigit()) {
-        value += octalEscape();
+      } else if (!has_java_escapes_ || rest_[0] == '\\' || rest_[0] == '"' || rest_[0] == '\'') {
+        value += take();
       } else {
-        value += letterEscape();
+        has_unusual_escape_ = true;
+        value += startsWithOctalDigit() ? octalEscape() : std::string(1, letterEscape());
       }
     }
     return std::nullopt;
@@ -92,12 +104,11 @@ class JaasTokenizer {
   }
 
   std::string_view rest_;
+  bool has_java_escapes_;
+  bool has_unusual_escape_ = false;
 };
 
-}  // namespace
-
-Result<JaasCredentials> parseJaas(std::string_view text) {
-  JaasTokenizer tokens(text);
+Result<JaasCredentials> readLoginModule(JaasTokenizer& tokens) {
   const auto login_module = tokens.text().value_or("");
   if (!login_module.ends_with(".PlainLoginModule") && !login_module.ends_with(".ScramLoginModule")) {
     return invalid("sasl.jaas.config: expected PlainLoginModule or ScramLoginModule; other logins are not supported");
@@ -117,6 +128,24 @@ Result<JaasCredentials> parseJaas(std::string_view text) {
     return invalid("sasl.jaas.config: expected the options username and password");
   }
   return JaasCredentials{options["username"], options["password"]};
+}
+
+/// A line that was copied from a shell script has quotes around its value.
+std::string_view withoutOuterQuotes(std::string_view text) {
+  if (!text.starts_with('"') && !text.starts_with('\'')) return text;
+  const auto rest = text.substr(1);
+  return rest.substr(0, rest.rfind(text.front()));
+}
+
+}  // namespace
+
+Result<JaasCredentials> parseJaas(const PropertyEntry& entry) {
+  JaasTokenizer java_tokens(entry.value, /*has_java_escapes=*/true);
+  auto as_in_java = readLoginModule(java_tokens);
+  if (as_in_java && java_tokens.skipFinalSemicolon() && !java_tokens.hasUnusualEscape()) return as_in_java;
+  JaasTokenizer raw_tokens(withoutOuterQuotes(entry.raw_value), /*has_java_escapes=*/false);
+  if (auto escaped_once = readLoginModule(raw_tokens)) return escaped_once;
+  return as_in_java;
 }
 
 }  // namespace sse::kafka

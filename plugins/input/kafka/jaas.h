@@ -1,8 +1,8 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
+#include "input/kafka/properties_syntax.h"
 #include "sse/result.h"
 
 namespace sse::kafka {
@@ -13,7 +13,10 @@ struct JaasCredentials {
 };
 
 /// Parses the value of Java's `sasl.jaas.config`, such as `...PlainLoginModule required username=a password="b";`.
-/// Fails for login modules other than those of PLAIN and SCRAM. The error contains no part of the value. [any]
-Result<JaasCredentials> parseJaas(std::string_view text);
+/// Fails for login modules other than those of PLAIN and SCRAM. The error contains no part of the value.
+///
+/// Java decodes escapes twice, for the file and for the quoted string, but version 0.4.0 decoded them once. That still
+/// applies to a value that Java would reject, such as "a\"b", or would damage, such as "CORP\\user". [any]
+Result<JaasCredentials> parseJaas(const PropertyEntry& entry);
 
 }  // namespace sse::kafka

@@ -50,12 +50,13 @@ bool isJavaCipherList(const std::string& value) {
 
 }  // namespace
 
-Result<std::vector<Property>> translateJavaProperty(const Property& property) {
+Result<std::vector<Property>> translateJavaProperty(const PropertyEntry& entry) {
   using Properties = std::vector<Property>;
-  const auto& [name, value] = property;
+  const auto& name = entry.name;
+  const auto& value = entry.value;
   if (name == "sasl.jaas.config") {
     if (value.empty()) return Properties();
-    const auto login = parseJaas(value);
+    const auto login = parseJaas(entry);
     if (!login) return login.error();
     return Properties{{"sasl.username", login->username}, {"sasl.password", login->password}};
   }
@@ -74,7 +75,7 @@ Result<std::vector<Property>> translateJavaProperty(const Property& property) {
   for (const auto& [java_name, native_name] : kRenamedProperties) {
     if (name == java_name) return Properties{{std::string(native_name), value}};
   }
-  return Properties{property};
+  return Properties{{name, value}};
 }
 
 bool isOptionalJavaProperty(std::string_view name) {

@@ -30,9 +30,9 @@ bool isProtectedProperty(std::string_view name) {
   return std::ranges::count(kProtectedProperties, name) > 0;
 }
 
-/// librdkafka's credentials and its list of regular expressions, in which a backslash is an ordinary character.
+/// librdkafka's credentials, regular expressions and shell command, in which a backslash is an ordinary character.
 bool hasLiteralValue(const std::string& name) {
-  if (name == "sasl.username" || name == "topic.blacklist") return true;
+  if (name == "sasl.username" || name == "topic.blacklist" || name == "sasl.kerberos.kinit.cmd") return true;
   return isSecretProperty(name) && name != "sasl.jaas.config" && validateProperty({name, ""}).ok();
 }
 
@@ -53,11 +53,12 @@ Error unknownProperty(const Property& property) {
 }
 
 /// Returns what to pass to librdkafka for one entry of the file, which is nothing if the entry is ignored.
-Result<std::vector<Property>> effectiveProperties(const PropertyEntry& entry, const std::vector<Property>& fixed) {
+Result<std::vector<Property>> effectiveProperties(PropertyEntry entry, const std::vector<Property>& fixed) {
   const auto& name = entry.name;
   if (isFixedProperty(name, fixed) || isProtectedProperty(name)) return std::vector<Property>();
   // A secret can end with a space.
-  auto translated = translateJavaProperty({name, isSecretProperty(name) ? entry.value : withoutBlanks(entry.value)});
+  if (!isSecretProperty(name)) entry.value = withoutBlanks(entry.value);
+  auto translated = translateJavaProperty(entry);
   if (!translated) return translated;
   for (const auto& property : *translated) {
     // librdkafka would silently cut the text at a zero byte.

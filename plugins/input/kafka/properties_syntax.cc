@@ -90,7 +90,7 @@ Result<std::vector<PropertyEntry>> parsePropertyEntries(std::string_view text, b
     auto line = takeLine(text);
     if (line.empty() || line == "\\" || line.starts_with('#') || line.starts_with('!')) continue;
     if (const auto literal = splitEntry(line); is_literal(literal.first)) {
-      entries.push_back({literal.first, literal.second, number});
+      entries.push_back({literal.first, literal.second, literal.second, number});
       continue;
     }
     const int first_line = number;
@@ -106,7 +106,7 @@ Result<std::vector<PropertyEntry>> parsePropertyEntries(std::string_view text, b
       return invalid("line " + std::to_string(first_line) +
                      R"(: expected the four hexadecimal digits of a character after \u; write a backslash as \\)");
     }
-    entries.push_back({*name, *value, first_line});
+    entries.push_back({*name, *value, escaped_value, first_line});
   }
   return entries;
 }

@@ -12,7 +12,8 @@ namespace sse::kafka {
 struct PropertyEntry {
   std::string name;
   std::string value;
-  int line = 0;  ///< where the entry starts, counted from 1
+  std::string raw_value;  ///< before its escape sequences were decoded
+  int line = 0;           ///< where the entry starts, counted from 1
 };
 
 /// Splits UTF-8 text into entries as `java.util.Properties.load` does, but keeps their order and their duplicates.

@@ -53,6 +53,39 @@ TEST_CASE("a backslash in librdkafka's credentials is an ordinary character") {
   CHECK(file->properties == std::vector<Property>{{"sasl.username", "CORP\\user"}, {"ssl.key.password", "a\\n\\\\"}});
 }
 
+TEST_CASE("a JAAS password can be escaped once, as in version 0.4.0, or twice, as in Java") {
+  const std::string start = R"(sasl.jaas.config=a.PlainLoginModule required username="u" password=")";
+  for (const auto& [written, password] : {std::pair{R"(a\"b)", R"(a"b)"},
+                                          {R"(a\";b)", R"(a";b)"},
+                                          {R"(a\"//b)", R"(a"//b)"},
+                                          {R"(CORP\\user)", R"(CORP\user)"},
+                                          {R"(a\\n\\0)", R"(a\n\0)"},
+                                          {R"(a\\)", R"(a\)"},
+                                          {R"(a\\\\b)", R"(a\b)"},
+                                          {R"(a\\" b)", R"(a" b)"},
+                                          {R"(a\\"b\\$)", R"(a"b$)"}}) {
+    const auto line = start + written + "\";";
+    CAPTURE(line);
+    const auto file = PropertiesFile::parse(line, {});
+    const std::vector<Property> expected{{"sasl.username", "u"}, {"sasl.password", password}};
+    CHECK((file.ok() && file->properties == expected));
+  }
+  CHECK_FALSE(PropertiesFile::parse(start + "a\"b\";", {}).ok());
+}
+
+TEST_CASE("the whole value of sasl.jaas.config can be in quotes") {
+  const auto file =
+      PropertiesFile::parse(R"(sasl.jaas.config="a.PlainLoginModule required username='u' password='p';")", {});
+  REQUIRE(file.ok());
+  CHECK(file->properties == std::vector<Property>{{"sasl.username", "u"}, {"sasl.password", "p"}});
+}
+
+TEST_CASE("the shell command for Kerberos keeps its backslashes") {
+  const auto file = PropertiesFile::parse(R"(sasl.kerberos.kinit.cmd=kinit -k HOST\$)", {});
+  REQUIRE(file.ok());
+  CHECK(file->properties == std::vector<Property>{{"sasl.kerberos.kinit.cmd", R"(kinit -k HOST\$)"}});
+}
+
 TEST_CASE("Java's settings are translated") {
   const auto file =
       PropertiesFile::parse("fetch.max.wait.ms=7\nssl.endpoint.identification.algorithm=\nsend.buffer.bytes=9", {});
