@@ -261,8 +261,9 @@ Error lastError() {
   return {Code::Unavailable, std::string(text.empty() ? natsStatus_GetText(status) : text)};
 }
 
-/// Removes the scheme from a URL such as `nats://nats-1:4222`.
+/// Removes the scheme and any token from a URL such as `nats://token@nats-1:4222`.
 std::string addressOf(std::string_view url) {
+  if (const auto at = url.rfind('@'); at != std::string_view::npos) return std::string(url.substr(at + 1));
   const auto place = url.find("://");
   return std::string(place == std::string_view::npos ? url : url.substr(place + 3));
 }
