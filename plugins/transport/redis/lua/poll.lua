@@ -50,7 +50,8 @@ local function mayUseBatches()
 end
 
 if not state.tag or (bytes > 0 and redis.call('EXISTS', log) == 0) then
-  local has_batches = ARGV[13] == 'batches' or (ARGV[13] == 'default' and (boundary or not state.tag) and mayUseBatches())
+  local has_batches = ARGV[13] == 'batches' or
+    (ARGV[13] == 'default' and (boundary or not state.tag) and mayUseBatches())
   redis.call('DEL', log)
   redis.call('HDEL', head, 'batched', 'keys_new', 'keys_old', 'orphans')
   bytes, boundary, state = 0, nil, {tag = new, born = new, since = last, run = run}
