@@ -27,7 +27,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No {{ $labels.job }} node is ready
-          description: Clients cannot subscribe or publish. The detail field of /readyz on any node gives the reason.
+          description: Clients cannot subscribe or publish. node.not_ready in /status on any node gives the reason.
           runbook: docs/watch.md#health
       - alert: SseClusterNodeNotReady
         expr: sse_node_ready == 0
@@ -35,7 +35,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is not ready"
-          description: The node has not been ready for 5 minutes, which is longer than a normal startup or drain. The detail field of /readyz gives the reason, such as unresponsive peers, a failed plugin, or another node with the same name.
+          description: The node has not been ready for 5 minutes, which is longer than a normal startup or drain. node.not_ready in /status gives the reason, such as unresponsive peers, a failed plugin, or another node with the same name.
           runbook: docs/watch.md#health
       - alert: SseClusterNodeRestarts
         expr: changes(process_start_time_seconds[1h]) > 2 and sse_node_ready
