@@ -74,7 +74,7 @@ std::string propertyValue(const std::vector<Property>& properties, std::string_v
   return value;
 }
 
-/// Adds the defaults that depend on the user's properties.
+/// Adds the defaults that depend on the user's properties, and adjusts combinations that only Java accepts.
 void addDependentDefaults(std::vector<Property>& properties) {
   // librdkafka decompresses a whole response at once, so its size determines the memory that a backlog needs. It must
   // not be less than message.max.bytes. Kafka still returns a single batch of records that is larger.
@@ -82,10 +82,18 @@ void addDependentDefaults(std::vector<Property>& properties) {
   const auto message_bytes = parseNumber<std::int64_t>(propertyValue(properties, "message.max.bytes")).value_or(0);
   properties.insert(properties.begin(), {"fetch.max.bytes", std::to_string(std::max(kFetchBytes, message_bytes))});
   // Java has no such rule, so its files can have a fetch.max.bytes below librdkafka's default message.max.bytes.
-  const auto fetch_bytes = propertyValue(properties, "fetch.max.bytes");
-  if (parseNumber<std::int64_t>(fetch_bytes).value_or(kFetchBytes) < kFetchBytes) {
-    properties.insert(properties.begin(), {"message.max.bytes", fetch_bytes});
+  constexpr std::int64_t kMinMessageBytes = 1'000;
+  const auto fetch_bytes = parseNumber<std::int64_t>(propertyValue(properties, "fetch.max.bytes"));
+  if (fetch_bytes && *fetch_bytes < kFetchBytes) {
+    const auto bytes = std::to_string(std::max(*fetch_bytes, kMinMessageBytes));
+    properties.insert(properties.begin(), {"message.max.bytes", bytes});
+    properties.push_back({"fetch.max.bytes", bytes});
   }
+
+  // Java accepts an initial backoff above the maximum, but librdkafka does not. The fallbacks are its defaults.
+  const auto backoff = parseNumber<int>(propertyValue(properties, "reconnect.backoff.ms")).value_or(100);
+  const auto max_backoff = parseNumber<int>(propertyValue(properties, "reconnect.backoff.max.ms")).value_or(10'000);
+  if (backoff > max_backoff) properties.push_back({"reconnect.backoff.ms", std::to_string(max_backoff)});
 
   // The OpenSSL in the release tarball only knows where Debian keeps the system trust store. Unless the user names a
   // store, let librdkafka probe the usual locations.

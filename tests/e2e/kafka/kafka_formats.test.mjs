@@ -99,7 +99,8 @@ describe('input/kafka', { concurrency: 4 }, () => {
         `bootstrap.servers=\\\r  ${topic.kafka.address.replace(':', '\\:')}`,
         'heartbeat.interval.ms=20000',
         'max.poll.interval.ms=1000',
-        'fetch.max.bytes=65536',
+        'reconnect.backoff.ms=20000',
+        'fetch.max.bytes=500',
         'fetch.max.wait.ms=100',
       ];
       const kafka = { brokers: undefined, channel: 's/{json:key}', secret_properties: lines.join('\r') };
