@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "input/postgres/setup_checks.h"
+
 namespace sse::postgres {
 namespace {
 
@@ -52,8 +54,14 @@ void Database::disconnect() {
 void Database::connect() {
   url_ = read_url_();
   statements_ = Statements(processNameOf(host_), url_.schema());
-  connection_.open(url_.text(),
-                   [this] { connection_.run(statements_.greet(), [this](const Rows& rows) { greeted(rows); }); });
+  connection_.open(url_.text(), [this] {
+    connection_.run(statements_.describeSetup(), [this](const Rows& setup) { greet(setup); });
+  });
+}
+
+void Database::greet(const Rows& setup) {
+  if (const auto checked = checkSetup(setup); !checked) return connection_.fail(checked.error().text);
+  connection_.run(statements_.greet(), [this](const Rows& rows) { greeted(rows); });
 }
 
 void Database::greeted(const Rows& rows) {

@@ -28,6 +28,7 @@ class Database {
  private:
   void connect();
   void disconnect();
+  void greet(const Rows& setup);
   void greeted(const Rows& rows);
   void listen();
   void poll(const std::string& why);

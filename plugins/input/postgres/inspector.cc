@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "shared/postgres/setup_command.h"
+
 namespace sse::postgres {
 
 Inspector::Inspector(Host& host)
@@ -30,10 +32,10 @@ void Inspector::report(const Rows& found) {
        "row-level security may hide rows of the outbox from this node, and hidden rows are not published; exempt the "
        "node's role from any restrictive policy, and give it access to all rows: " +
            found.text(0, "policies"));
-  warn(found.has(0, "setup_flags"), "postgres-outbox-fallback",
+  warn(found.has(0, "skipped_schema"), "postgres-outbox-fallback",
        "the schema in postgres.url has no outbox that this role may use, so the node reads the one in public; if that "
-       "is not intended, run the output of `sse-cluster sql " +
-           found.text(0, "setup_flags") + "`");
+       "is not intended, run the output of " +
+           setupCommand(SetupPart::Outbox, found.text(0, "node_role"), found.text(0, "skipped_schema")));
   warn(found.has(0, "roles"), "postgres-open",
        "these roles can publish on every channel, or read or change events: " + found.text(0, "roles") +
            "; unless they need that, run: " + found.text(0, "revoke"));

@@ -50,9 +50,9 @@ SELECT to_regclass('sse_asleep') IS NULL AS old, roles,
     FROM tables) || ' FROM ' || roles AS revoke,
   (SELECT string_agg(format('CREATE POLICY %I ON %s.%I TO %I USING (true)', 'sse_node_' || current_user,
     relnamespace::regnamespace, relname, current_user), '; ' ORDER BY relname) FROM hidden) AS policies,
-  (SELECT format('--schema %I --node-role %I', current_setting('sse.schema'), current_user)
-    FROM tables JOIN pg_namespace n ON n.oid = relnamespace
-    WHERE relname = 'sse_events' AND current_setting('sse.schema') NOT IN ('', nspname)) AS setup_flags,
+  current_user AS node_role,
+  (SELECT current_setting('sse.schema') FROM tables JOIN pg_namespace n ON n.oid = relnamespace
+    WHERE relname = 'sse_events' AND current_setting('sse.schema') NOT IN ('', nspname)) AS skipped_schema,
   node, until, last < 0 AND abs(last + extract(epoch FROM clock_timestamp())) < 15 AS split
 FROM (SELECT string_agg(role, ', ' ORDER BY role) AS roles FROM open) named LEFT JOIN sse_offset ON true)";
 
@@ -233,12 +233,12 @@ Statements::Statements(std::string_view node, std::string_view schema)
     : node_(node), is_own_("starts_with(node, " + literal(node) + ")"), search_path_(searchPathFor(schema)) {}
 
 std::string Statements::transaction(std::string_view isolation, const std::string& statements) const {
-  return filled(kBegin, {{"isolation", isolation}}) + search_path_ + kLockOutbox + kRequireOwnOutbox + statements;
+  return filled(kBegin, {{"isolation", isolation}}) + search_path_ + hideForeignOutbox() + statements;
 }
 
-std::string Statements::greet() const {
-  return search_path_ + kRequireOwnOutbox + kRequirePrivileges + std::string(kGreet);
-}
+std::string Statements::describeSetup() const { return search_path_ + setupQuery(); }
+
+std::string Statements::greet() const { return search_path_ + std::string(kGreet); }
 
 std::string Statements::inspect() const { return transaction(kCommitted, std::string(kInspect)); }
 

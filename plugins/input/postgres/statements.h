@@ -68,12 +68,14 @@ class Statements {
   /// `node` names this process. The tables are looked for in `schema` first, unless that is empty.
   Statements(std::string_view node, std::string_view schema);
 
+  /// Returns the row for `checkSetup`.
+  [[nodiscard]] std::string describeSetup() const;
   /// Runs LISTEN. Returns the backend's `process` ID, and `prepares`: whether prepared transactions, which cannot
   /// notify, are enabled.
   [[nodiscard]] std::string greet() const;
   /// Returns `old` (the schema is outdated), `roles` that have privileges that they should not have, and `revoke`, the
   /// statement that revokes those. If row security may hide rows, `policies` has the statements that reveal them. If
-  /// the node has fallen back to `public`, `setup_flags` has the flags of `sse-cluster sql` that create its own outbox.
+  /// the node has fallen back to `public`, `skipped_schema` is the one that has no outbox for `node_role`.
   /// Also returns the lease's `node` and `until`, and `split`: whether a node has run reportSplit in the last 15 s.
   [[nodiscard]] std::string inspect() const;
   /// Notifies all nodes that this one is not connected to the node with the lease.

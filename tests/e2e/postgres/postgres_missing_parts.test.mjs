@@ -1,5 +1,6 @@
 // A node reports an incomplete setup, and recovers when the operator follows its advice.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { after, before, describe } from 'node:test';
 import { assertHistory, isAvailable, logTest, send } from '../../harness/postgres_log.mjs';
 import { OwnedDatabase, roleFlags, startServerWithRoles } from '../../harness/postgres_setup.mjs';
@@ -10,7 +11,14 @@ import { until } from '../../harness/wait.mjs';
 const shared = new Stage();
 let server;
 
-const advisedFlags = ({ text }) => text.match(/`sse-cluster sql (.*?)`/)[1].split(' ');
+/** Returns the flags of the command in a warning, as a shell reads them. */
+function advisedFlags({ text }) {
+  const flags = text.match(/`sse-cluster sql (.*?)`/)[1];
+  return execFileSync('sh', ['-c', `printf '%s\\n' ${flags}`], { encoding: 'utf8' })
+    .trimEnd()
+    .split('\n');
+}
+
 const enableRowSecurity = `
   SELECT format('ALTER TABLE %I ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY', tablename)
   FROM pg_tables WHERE schemaname = 'public' \\gexec`;
@@ -52,6 +60,42 @@ describe('an incomplete setup', { concurrency: 4 }, () => {
     await database.sql('REVOKE DELETE ON events.sse_events FROM nodes');
     await database.sql((await warns(node, /postgres-away/, /GRANT/)).text.match(/GRANT .*/)[0]);
     await database.assertDelivers(stage, node, 'events');
+  });
+
+  for (const [problem, flags] of [
+    [/does not exist/, ['--log']],
+    [/another cluster/, ['--all', ...roleFlags]],
+    [/reads the one in public/, roleFlags],
+  ]) {
+    logTest(`the command after "${problem.source}" is quoted for a shell`, async (stage) => {
+      const schema = `Ann's "shop" $1`;
+      const database = await databaseWith(flags);
+      const node = await stage.node(database.config({ schema, transport: 'relay' }));
+      assert.deepEqual(advisedFlags(await warns(node, /^postgres-/, problem)).sort(), [
+        '--node-role',
+        '--schema',
+        schema,
+        'nodes',
+      ]);
+    });
+  }
+
+  logTest('the input needs no privilege to use PL/pgSQL', async (stage) => {
+    const database = await databaseWith(roleFlags);
+    await database.sql('REVOKE USAGE ON LANGUAGE plpgsql FROM PUBLIC', 'postgres');
+    await database.assertDelivers(stage, await stage.node(database.config({ transport: 'relay' })));
+  });
+
+  logTest('the transport names the language privilege that it needs for events from the outbox', async (stage) => {
+    const database = await databaseWith();
+    await database.sql('REVOKE USAGE ON LANGUAGE plpgsql FROM PUBLIC', 'postgres');
+    const node = await stage.node(database.config());
+    await database.sql("SELECT sse_publish('c', 'waited')", 'app');
+    await node.logged(/denied for language.*\n/);
+    assert.match(node.log, /GRANT USAGE ON LANGUAGE plpgsql TO \W*nodes/);
+    await database.sql('GRANT USAGE ON LANGUAGE plpgsql TO nodes', 'postgres');
+    await isAvailable(node);
+    await assertHistory(stage, node, ['waited']);
   });
 
   logTest('row-level security is reported by both plugins', async (stage) => {
