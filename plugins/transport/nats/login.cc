@@ -14,17 +14,23 @@ constexpr std::string_view kTlsScheme = "tls://";
 constexpr const char* kRejected = "credential-rejected";
 constexpr Duration kRetestInterval{5'000};
 
-/// Converts "host" or "host:port", with or without a scheme, to the URL that the library expects.
+/// Converts "[token@]host[:port]", with or without a scheme, to the URL that the library expects.
 Result<std::string> serverUrlOf(const std::string& text) {
   std::string_view address = text;
   for (const auto scheme : {kPlainScheme, kTlsScheme}) {
     if (address.starts_with(scheme)) address.remove_prefix(scheme.size());
   }
+  const auto at = address.rfind('@');
+  const std::string token_prefix(address.substr(0, at == std::string_view::npos ? 0 : at + 1));
+  address.remove_prefix(token_prefix.size());
+  // Only some versions of the library decode percent escapes.
+  const bool is_supported =
+      token_prefix.find_first_of(":%") == std::string::npos && address.find('=') == std::string_view::npos;
   Url url{.port = 4222};
-  if (!takeHostAndPort(address, url))
+  if (!is_supported || !takeHostAndPort(address, url))
     return invalid("nats.servers: expected host:port, such as \"nats-1:4222\", got \"" + text + "\"");
   const auto host = url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]";
-  return std::string(kPlainScheme) + host + ":" + std::to_string(url.port);
+  return std::string(kPlainScheme) + token_prefix + host + ":" + std::to_string(url.port);
 }
 
 bool mayHaveCredentials(const std::string& server) { return server.find_first_of("@=") != std::string::npos; }
@@ -58,15 +64,15 @@ std::string identityOf(const Access& access) {
 }  // namespace
 
 Result<std::unique_ptr<Login>> Login::create(Host& host, const Settings& settings) {
-  // Check the whole list before quoting any item, because a password with a comma is split into several items.
-  if (std::ranges::any_of(settings.list("nats.servers"), mayHaveCredentials)) {
-    return invalid(
-        "nats.servers: expected host:port, got credentials or parameters; use nats.user and nats.password, or "
-        "nats.token");
-  }
   Access access;
   for (const auto& text : settings.list("nats.servers")) {
     const auto server = serverUrlOf(text);
+    // Check the whole list before quoting any item, because a password with a comma is split into several items.
+    if (!server && std::ranges::any_of(settings.list("nats.servers"), mayHaveCredentials)) {
+      return invalid(
+          "nats.servers: expected host:port, got credentials or parameters; use nats.user and nats.password, or "
+          "nats.token");
+    }
     if (!server) return server.error();
     access.servers.push_back(*server);
   }
@@ -81,6 +87,14 @@ Result<std::unique_ptr<Login>> Login::create(Host& host, const Settings& setting
 Login::Login(Host& host, Access access) : host_(host), access_(std::move(access)) {}
 
 Login::~Login() { warnings_.clear(); }
+
+std::vector<std::string> Login::servers() const {
+  auto urls = access_.servers;
+  for (auto& url : urls) {
+    if (const auto at = url.rfind('@'); at != std::string::npos) url.replace(0, at + 1, kPlainScheme);
+  }
+  return urls;
+}
 
 /// Changes nothing on failure.
 Result<void> Login::configure(const Settings& settings) {

@@ -37,7 +37,8 @@ class Login {
   void onConnected();
   /// Prefers other servers to the one with this ID for the next connections. [control]
   void avoid(const std::string& server);
-  [[nodiscard]] const std::vector<std::string>& servers() const { return access_.servers; }
+  /// Returns the servers' URLs without any tokens, so that they can be logged. [control]
+  [[nodiscard]] std::vector<std::string> servers() const;
 
   /// Loads the credentials in `settings`, and tests them if they have changed. The servers stay the same. [control]
   /// [started]

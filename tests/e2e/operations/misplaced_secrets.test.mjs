@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict';
 import { assertProblem, call } from '../../harness/http.mjs';
 import { folder } from '../../harness/jwks.mjs';
+import { NatsServer, missing, natsNodes } from '../../harness/nats.mjs';
+import { freePort } from '../../harness/ports.mjs';
 import { run } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
+import { warns } from '../../harness/warnings.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const password = 'hunter2';
@@ -15,7 +18,7 @@ const mistakes = [
   ['--transport=redis', 'redis.servers', `redis://:${password}@cache`],
   ['--transport=nats', 'nats.servers', `nats://app:${password}@nats:4222`],
   ['--transport=nats', 'nats.servers', `nats://app:${password},x@nats`],
-  ['--transport=nats', 'nats.servers', `nats://${password}@nats`],
+  ['--transport=nats', 'nats.servers', `nats://${password}@nats:port`],
   ['--auth=webhook', 'webhook.url', `https://app:${password}@backend/auth`],
   ['--auth=jwt --jwt.audience=events --jwt.issuer=login', 'jwt.jwks', `https://app:${password}@login/keys`],
 ];
@@ -28,6 +31,25 @@ for (const [flags, option, value] of mistakes) {
     assert.ok(!output.includes(password), output);
   });
 }
+
+scenario(
+  'a token in nats.servers is used for its server, and is never shown',
+  async (stage) => {
+    const token = `A/${password}==`;
+    const server = await NatsServer.start(stage, `authorization { token: "${token}" }\n`);
+    const servers = [`other-${password}@127.0.0.1:${await freePort()}`, `nats://${token}@127.0.0.1:${server.port}`];
+    const [node] = await natsNodes(stage, server, 1, {
+      nats: { servers },
+      channels: [{ match: 'values/*', latest: true }],
+    });
+    await warns(node, /^nats-/, /have not reported their version/);
+    await server.kill();
+    const shown = async () => node.log + JSON.stringify(await node.status());
+    await until('the node reports the lost server', async () => (await shown()).includes(`:${server.port}: `));
+    assert.doesNotMatch(await shown(), new RegExp(password));
+  },
+  { skip: missing },
+);
 
 scenario('/readyz names the plugin that is not ready, and only /status has its error', async (stage) => {
   const sockets = folder(stage);
