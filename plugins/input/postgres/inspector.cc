@@ -25,9 +25,9 @@ Inspector::Inspector(Host& host)
 void Inspector::report(const Rows& found) {
   checkHolder(found);
   warn(found.isTrue(0, "old"), "postgres-old-tables",
-       "the tables were created by an earlier release; run the new postgres.sql in this database (nodes can keep "
-       "running), so that sse_publish stays fast under an old snapshot, and works in prepared transactions and from "
-       "its owner's schema");
+       "the tables were created by an earlier release; run the new postgres.sql, which `sse-cluster sql` prints, in "
+       "this database (nodes can keep running), so that sse_publish stays fast under an old snapshot, and works in "
+       "prepared transactions and from its owner's schema");
   warn(found.has(0, "policies"), "postgres-row-security",
        "row-level security may hide rows of the outbox from this node, and hidden rows are not published; exempt the "
        "node's role from any restrictive policy, and give it access to all rows: " +

@@ -285,7 +285,10 @@ void Connection::fail(const std::string& why) {
     disconnect();
     if (++opening_->current < opening_->hosts.size()) return tryHost();
   }
-  const auto message = asOneLine(opening_ ? opening_->errors : why);
+  auto message = asOneLine(opening_ ? opening_->errors : why);
+  if (message.find("certificate verify failed") != std::string::npos) {
+    message += "; if the server uses a private certificate authority, add sslrootcert=FILE to postgres.url";
+  }
   close();
   callbacks_.failed(message);
 }

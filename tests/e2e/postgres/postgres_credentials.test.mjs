@@ -70,7 +70,7 @@ for (const search of ['sslmode=verify-full', 'sslmode=verify-full&sslrootcert=sy
     assert.equal((await reader.next()).data, 'hello');
 
     const distrusting = await nodeWith(stage, { url }, { trusted: new Authority(stage, 'other') });
-    await distrusting.logged(/postgres-away.*certificate verify failed/);
+    await distrusting.logged(/postgres-away.*certificate verify failed.*sslrootcert/);
     const misnamed = await nodeWith(stage, { url: urlOf(database, { host: '127.0.0.1', query: { search } }) });
     await misnamed.logged(/postgres-away.*does not match host name/);
   });

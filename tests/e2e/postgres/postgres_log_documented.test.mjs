@@ -25,7 +25,7 @@ scenario(
 
     await setUp(database.url('owner'));
     guide.save('postgres-url', `${database.url('nodes')}\n`);
-    const start = `HTTP_ADDRESS=127.0.0.1 DISCOVERY=hosts ${guide.code('start --transport postgres')}`;
+    const start = `HTTP_ADDRESS=127.0.0.1 ${guide.code('start --transport postgres')}`;
     await guide.startSite(start, `http://127.0.0.1:${guide.node.port}/readyz`);
     await database.assertDelivers(stage, guide.node);
 
