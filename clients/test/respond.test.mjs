@@ -1,6 +1,7 @@
 // The sources, errors and large events of `respond`, also with released pages, backends and nodes.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { PassThrough } from 'node:stream';
 import { mock } from 'node:test';
 import { createParser } from 'eventsource-parser';
 import OpenAI from 'openai';
@@ -58,6 +59,9 @@ scenario(
       [[': ping\n\n'], /without an event/],
       [['secret'], /got other text$/],
       [['secret', event], /got other text$/],
+      [['secret', '\n\n'], /got other text$/],
+      [['secret', '\n\n', event], /got other text$/],
+      [[event, 'secret', '\n\n'], /got other text$/],
       [[event, '[DONE]'], /got other text$/],
       [[{ event: 'a\ndata: b', data: 'c' }], /without line breaks/],
       [[imageEvent(1 << 20).trim()], /in the middle of an event/],
@@ -104,6 +108,34 @@ scenario("the page receives the headers of a route's own response, but not those
     const response = await pageOf(node, source)('/chat');
     assert.deepEqual([response.headers.get('chat-id'), await response.text()], [id, 'data: a\n\n']);
   }
+});
+
+scenario("a route's own error keeps the headers that a page on another origin needs to read it", async (stage) => {
+  const events = new Client(urlOf(await stage.node()));
+  const cors = { 'access-control-allow-origin': '*', 'access-control-expose-headers': 'retry-after', vary: 'origin' };
+  const headers = { ...cors, organization: 'secret' };
+  const model = urlOf(await serve(stage, (_, response) => response.writeHead(429, headers).end()));
+  for (const [source, kept] of [
+    [new Response('', { status: 429, headers }), cors],
+    [await fetch(model), {}],
+  ]) {
+    const reply = await events.respond('runs/', source, { onError() {} });
+    assert.deepEqual(Object.fromEntries([...reply.headers].filter(([name]) => name in headers)), kept);
+  }
+});
+
+scenario('a stop closes a Node.js stream while its model is silent', async (stage) => {
+  const events = new Client(urlOf(await stage.node()));
+  const [stream, onError, finished] = [new PassThrough(), mock.fn(), Promise.withResolvers()];
+  const { channel } = await events.respond('runs/', stream, { onError, waitUntil: finished.resolve });
+  await events.stop(channel);
+  await finished.promise;
+  assert.deepEqual([stream.destroyed, onError.mock.callCount()], [true, 0]);
+});
+
+scenario('unknown fields of an encoded stream are ignored, as an SSE parser ignores them', async (stage) => {
+  const source = ['keepalive\n\n', 'trace: 1\ndata: a\n\n', 'keepalive\n\n'];
+  assert.equal(await read(await stage.node(), source), 'data: a\n\n');
 });
 
 scenario('mistakes with a Node.js response and with the URL are named', async (stage) => {

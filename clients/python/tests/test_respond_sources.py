@@ -67,6 +67,9 @@ def test_write_keeps_its_encoding(client, channel):
         (["secret"], "EventSourceResponse"),
         (["secret", EVENT], "EventSourceResponse"),
         ([EVENT, "secret"], "EventSourceResponse"),
+        (["secret", "\n\n"], "EventSourceResponse"),
+        (["secret", "\n\n", EVENT], "EventSourceResponse"),
+        ([EVENT, "secret", "\n\n"], "EventSourceResponse"),
         ([{"event": "a\nb", "data": "c"}], "line breaks"),
         (["data: ", "x" * (1 << 20)], "middle of an event"),
         (["data: ", *["x" * (1 << 20)] * 33], "at most 32 MiB"),
@@ -107,6 +110,44 @@ def test_a_response_keeps_its_headers_and_background_task_unless_it_was_fetched(
     assert (reply.events, reply.headers["chat-id"], calls) == ([("message", "a")], "7", [1])
     reply = respond(httpx.Response(200, headers=headers, content=b"data: a\n\n"))
     assert (reply.events, "chat-id" in reply.headers) == ([("message", "a")], False)
+
+
+def test_an_error_keeps_its_cors_headers_unless_it_was_fetched(respond):
+    cors = {"access-control-allow-origin": "*", "vary": "origin"}
+    headers = {**cors, "organization": "secret"}
+    assert respond(JSONResponse({}, 429, headers)).headers.items() & headers.items() == cors.items()
+    assert not respond(httpx.Response(429, headers=headers)).headers.keys() & headers.keys()
+
+
+@pytest.mark.parametrize("waits", [True, False])
+def test_tasks_that_a_response_shares_with_its_route_run_once_after_the_run(sse_node, waits):
+    app, client, calls, replies = fastapi.FastAPI(), AsyncClient(sse_node), [], []
+    has_replied = asyncio.Event()
+
+    async def generate(tasks):
+        await has_replied.wait()
+        yield "data: a\n\n"
+        tasks.add_task(calls.append, "added by the generator")
+        calls.append("generated")
+
+    @app.get("/")
+    async def route(tasks: fastapi.BackgroundTasks):
+        tasks.add_task(calls.append, "added by the route")
+        reply = await client.respond("runs/", StreamingResponse(generate(tasks), background=tasks))
+        replies.append(reply)
+        if waits:
+            tasks.add_task(reply.wait)
+            has_replied.set()
+        return fastapi.Response(reply.body, reply.status, reply.headers)
+
+    async def main():
+        async with client, httpx.AsyncClient(transport=httpx.ASGITransport(app)) as page:
+            await page.get("http://127.0.0.1/")
+            has_replied.set()
+            await replies[0].wait()
+
+    asyncio.run(asyncio.wait_for(main(), 20))
+    assert calls == ["generated", "added by the route", "added by the generator"]
 
 
 def test_a_response_that_is_no_event_stream_is_rejected(respond):

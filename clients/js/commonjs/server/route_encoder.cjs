@@ -42,6 +42,8 @@ class RouteEncoder {
   #last = "";
   #hasEvent = false;
   #hasEventObject = false;
+  /** The beginning of the first block that is not SSE. */
+  #strayText = "";
   constructor(maxEventBytes = kDefaultMaxEventBytes) {
     if (!(typeof maxEventBytes === "number" && maxEventBytes >= kMinEventBytes)) {
       throw new TypeError(`maxEventBytes: expected a number of at least ${kMinEventBytes}, got ${maxEventBytes}`);
@@ -54,6 +56,10 @@ class RouteEncoder {
    * @param {AbortSignal} signal
    */
   async *bytesOf(source, signal) {
+    signal.addEventListener("abort", () => (
+      /** @type {{ destroy?(): void }} */
+      source?.destroy?.()
+    ));
     const decoder = new TextDecoder();
     for await (const bytes of (0, import_chunks.bytesOf)(source, "events", signal, (chunk) => this.#convert(chunk))) {
       yield* this.#feed(decoder.decode(bytes, { stream: true }));
@@ -88,7 +94,8 @@ class RouteEncoder {
    * @returns {Generator<Uint8Array, void, void>}
    */
   *#encode(block) {
-    this.#hasEvent ||= kDataLine.test(block);
+    if (kDataLine.test(block)) this.#hasEvent = true;
+    else if (!kFieldOrBlank.test(block)) this.#strayText ||= block.slice(0, 300);
     const bytes = encoder.encode(block);
     if (bytes.length <= this.#maxEventBytes) return yield bytes;
     if (bytes.length > import_split_events.kMaxJoinedBytes) throw tooLarge();
@@ -100,7 +107,8 @@ class RouteEncoder {
   /** @param {string} rest A final block without its blank line. The node decides whether it was truncated. */
   #finish(rest) {
     const hasEvent = this.#hasEvent || kDataLine.test(rest);
-    if (!kFieldOrBlank.test(rest) && (!hasEvent || this.#hasEventObject)) throw notAnEvent(rest);
+    const strayText = kFieldOrBlank.test(rest) ? this.#strayText : rest;
+    if (strayText && (!hasEvent || this.#hasEventObject)) throw notAnEvent(strayText);
     if (!hasEvent) throw new import_source_errors.InvalidSource(kEmptyMessage);
     const bytes = encoder.encode(rest);
     if (bytes.length > this.#maxEventBytes) throw new import_source_errors.InvalidSource("the source has ended in the middle of an event");

@@ -27,6 +27,7 @@ var import_protocol = require("../fetch/protocol.cjs");
 var import_arguments = require("./arguments.cjs");
 const kBodyHeaders = /^(content-.*|transfer-encoding|connection|keep-alive|cache-control|etag)$/;
 const kRetryHeaders = ["retry-after", "retry-after-ms", "x-should-retry"];
+const kCorsHeaders = /^(access-control-.*|vary)$/;
 const kSerializedMessage = "respond: its result cannot be sent as JSON; in Express, pass the option { sendTo: res }";
 function runReply(channel, source, sendTo) {
   const headers = headersFor(import_protocol.kRunType, source, []);
@@ -38,9 +39,9 @@ function errorReply(message, source, sendTo) {
 }
 function headersFor(type, source, publicNames) {
   const headers = new Headers({ "content-type": type, "cache-control": "no-store" });
-  const isOwn = source?.ok && !source.url;
   source?.headers.forEach?.((value, name) => {
-    if (isOwn ? !kBodyHeaders.test(name) : publicNames.includes(name)) headers.append(name, value);
+    const isKeptIfOwn = source.ok ? !kBodyHeaders.test(name) : kCorsHeaders.test(name);
+    if (isKeptIfOwn && !source.url || publicNames.includes(name)) headers.append(name, value);
   });
   return headers;
 }

@@ -29,6 +29,8 @@ export class RouteEncoder {
   #last = '';
   #hasEvent = false;
   #hasEventObject = false;
+  /** The beginning of the first block that is not SSE. */
+  #strayText = '';
 
   constructor(maxEventBytes = kDefaultMaxEventBytes) {
     if (!(typeof maxEventBytes === 'number' && maxEventBytes >= kMinEventBytes)) {
@@ -43,6 +45,8 @@ export class RouteEncoder {
    * @param {AbortSignal} signal
    */
   async *bytesOf(source, signal) {
+    // The iterator of a Node.js stream would close it only when the next chunk arrives.
+    signal.addEventListener('abort', () => /** @type {{ destroy?(): void }} */ (source)?.destroy?.());
     const decoder = new TextDecoder();
     for await (const bytes of bytesOf(source, 'events', signal, (chunk) => this.#convert(chunk))) {
       yield* this.#feed(decoder.decode(bytes, { stream: true }));
@@ -80,7 +84,8 @@ export class RouteEncoder {
    * @returns {Generator<Uint8Array, void, void>}
    */
   *#encode(block) {
-    this.#hasEvent ||= kDataLine.test(block);
+    if (kDataLine.test(block)) this.#hasEvent = true;
+    else if (!kFieldOrBlank.test(block)) this.#strayText ||= block.slice(0, 300);
     const bytes = encoder.encode(block);
     if (bytes.length <= this.#maxEventBytes) return yield bytes;
     if (bytes.length > kMaxJoinedBytes) throw tooLarge();
@@ -93,7 +98,8 @@ export class RouteEncoder {
   /** @param {string} rest A final block without its blank line. The node decides whether it was truncated. */
   #finish(rest) {
     const hasEvent = this.#hasEvent || kDataLine.test(rest);
-    if (!kFieldOrBlank.test(rest) && (!hasEvent || this.#hasEventObject)) throw notAnEvent(rest);
+    const strayText = kFieldOrBlank.test(rest) ? this.#strayText : rest;
+    if (strayText && (!hasEvent || this.#hasEventObject)) throw notAnEvent(strayText);
     if (!hasEvent) throw new InvalidSource(kEmptyMessage);
     const bytes = encoder.encode(rest);
     if (bytes.length > this.#maxEventBytes) throw new InvalidSource('the source has ended in the middle of an event');

@@ -7,6 +7,8 @@ import { warnOnce } from './arguments.mjs';
 const kBodyHeaders = /^(content-.*|transfer-encoding|connection|keep-alive|cache-control|etag)$/;
 /** The OpenAI and Anthropic clients decide from these whether and when to retry. */
 const kRetryHeaders = ['retry-after', 'retry-after-ms', 'x-should-retry'];
+/** Without these, a page on another origin would see a network error instead of the status. */
+const kCorsHeaders = /^(access-control-.*|vary)$/;
 const kSerializedMessage = 'respond: its result cannot be sent as JSON; in Express, pass the option { sendTo: res }';
 
 /**
@@ -39,9 +41,9 @@ export function errorReply(message, source, sendTo) {
  */
 function headersFor(type, source, publicNames) {
   const headers = new Headers({ 'content-type': type, 'cache-control': 'no-store' });
-  const isOwn = source?.ok && !source.url;
   source?.headers.forEach?.((value, name) => {
-    if (isOwn ? !kBodyHeaders.test(name) : publicNames.includes(name)) headers.append(name, value);
+    const isKeptIfOwn = source.ok ? !kBodyHeaders.test(name) : kCorsHeaders.test(name);
+    if ((isKeptIfOwn && !source.url) || publicNames.includes(name)) headers.append(name, value);
   });
   return headers;
 }

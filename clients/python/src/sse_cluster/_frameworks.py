@@ -6,6 +6,7 @@ import json
 import sys
 from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Callable
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import asynccontextmanager
 from importlib import import_module
 from typing import Any
 
@@ -42,14 +43,26 @@ def body_of(response: Any) -> AsyncGenerator[object, None]:
     raise TypeError(f"source: expected a streaming response, got {found}; return it from the route without respond")
 
 
-def leave_request_thread() -> None:
-    """Lets the current task use Django's ORM after its request has ended.
+@asynccontextmanager
+async def own_django_thread() -> AsyncIterator[None]:
+    """Lets the current task use Django's ORM after its request has ended. The settings are local to the task.
 
-    Below a synchronous middleware, asgiref sends such calls to the middleware's thread, which stops accepting them when
-    the view returns. The setting is local to the task.
+    asgiref sends such calls to a thread of the request, or of a synchronous middleware. That thread and its database
+    connections end with the request, and nothing would close those that a later call creates.
     """
-    if asgiref := sys.modules.get("asgiref.sync"):
+    asgiref, database = sys.modules.get("asgiref.sync"), sys.modules.get("django.db")
+    if asgiref:
         asgiref.AsyncToSync.executors.current = None
+    if not (asgiref and database and asgiref.SyncToAsync.thread_sensitive_context.get(None)):
+        yield
+        return
+    async with asgiref.ThreadSensitiveContext() as context:
+        # Entering has no effect inside the request's context, so this replaces that one explicitly.
+        context.token = asgiref.SyncToAsync.thread_sensitive_context.set(context)
+        try:
+            yield
+        finally:
+            await asgiref.sync_to_async(database.connections.close_all)()
 
 
 def _is_instance(value: object, module: str, name: str) -> bool:

@@ -9,7 +9,7 @@ import httpcore
 
 from ._async_write import write_run
 from ._errors import ClusterError, Stopped
-from ._frameworks import leave_request_thread
+from ._frameworks import own_django_thread
 from ._http import Pool
 from ._route_source import RouteSource
 from ._source_errors import Explain, ResponseError, detail_of
@@ -47,7 +47,8 @@ class RunReply:
     async def wait(self) -> None:
         """Waits until the run has ended, with any outcome. Cancelling this call does not affect the run.
 
-        In FastAPI, add this method to the route's background tasks, so that a graceful shutdown waits for the run.
+        In FastAPI, add this method to the route's background tasks, so that a graceful shutdown waits for the run. Add
+        it before any task that needs the finished response.
         """
         await asyncio.wait([self._task])
 
@@ -89,9 +90,9 @@ async def _write(
     pool: Pool[httpcore.AsyncHTTPConnection],
     opened: asyncio.Future[None],
 ) -> None:
-    leave_request_thread()
     try:
-        await write_run(writer, source.chunks(), pool, on_open=lambda: opened.set_result(None))
+        async with own_django_thread():
+            await write_run(writer, source.chunks(), pool, on_open=lambda: opened.set_result(None))
     except asyncio.CancelledError:
         if opened.done():
             _report(channel, RuntimeError(CANCELLED_MESSAGE))
@@ -110,10 +111,17 @@ async def _write(
 
 async def _run_background(channel: str, source: RouteSource) -> None:
     try:
-        if source.background:
+        if source.early_tasks:
+            await source.early_tasks()
+        if source.background and not _waits_for_run(source.background):
             await source.background()
     except Exception as error:
         _report(channel, error)
+
+
+def _waits_for_run(background: object) -> bool:
+    """True for the route's own `BackgroundTasks` with `reply.wait`. FastAPI runs them, and here they would deadlock."""
+    return any(getattr(task.func, "__func__", None) is RunReply.wait for task in getattr(background, "tasks", ()))
 
 
 def _start(work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:

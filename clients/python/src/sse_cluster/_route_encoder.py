@@ -43,6 +43,7 @@ class RouteEncoder(ChunkEncoder):
         self._pending_length = 0
         self._has_event = False
         self._has_event_object = False
+        self._stray_text = ""  # the beginning of the first block that is not SSE
 
     def encode(self, chunk: object) -> bytes:
         last = self._pending[-1][-1] if self._pending else ""
@@ -63,8 +64,9 @@ class RouteEncoder(ChunkEncoder):
         self.check_complete()
         rest = "".join(self._pending) + self._decoder.decode(b"", final=True)
         has_event = self._has_event or _DATA_LINE.search(rest)
-        if not _FIELD_OR_BLANK.match(rest) and (not has_event or self._has_event_object):
-            raise InvalidSource(_NOT_AN_EVENT) from ValueError(repr(rest[:300]))
+        stray_text = self._stray_text if _FIELD_OR_BLANK.match(rest) else rest
+        if stray_text and (not has_event or self._has_event_object):
+            raise InvalidSource(_NOT_AN_EVENT) from ValueError(repr(stray_text[:300]))
         if not has_event:
             raise InvalidSource(_EMPTY)
         if len(data := rest.encode()) > self._max_event_bytes:
@@ -85,7 +87,10 @@ class RouteEncoder(ChunkEncoder):
         return block
 
     def _encode_block(self, block: str) -> bytes:
-        self._has_event = self._has_event or bool(_DATA_LINE.search(block))
+        if _DATA_LINE.search(block):
+            self._has_event = True
+        elif not self._stray_text and not _FIELD_OR_BLANK.match(block):
+            self._stray_text = block[:300]
         if len(data := block.encode()) <= self._max_event_bytes:
             return data
         if len(data) > MAX_JOINED_BYTES:

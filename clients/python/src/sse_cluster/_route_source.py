@@ -1,3 +1,4 @@
+import copy
 import re
 from collections.abc import Awaitable, Callable
 from typing import Any, Protocol
@@ -10,6 +11,8 @@ from ._source_errors import InvalidSource
 _BODY_HEADERS = re.compile(r"content-.*|transfer-encoding|connection|keep-alive|cache-control|etag")
 # The OpenAI and Anthropic clients decide from these whether and when to retry.
 _RETRY_HEADERS = ("retry-after", "retry-after-ms", "x-should-retry")
+# Without these, a page on another origin would see a network error instead of the status.
+_CORS_HEADERS = re.compile(r"access-control-.*|vary")
 
 
 class HttpResponse(Protocol):
@@ -28,8 +31,13 @@ class RouteSource:
         self._is_fetched = hasattr(source, "aiter_bytes")
         self.status: int = source.status_code if self._is_response else 200
         self.background: Callable[[], Awaitable[None]] | None = None
+        self.early_tasks: Callable[[], Awaitable[None]] | None = None
         if self._is_response:
             self.background = getattr(source, "background", None)
+        if hasattr(self.background, "tasks"):
+            # FastAPI also attaches a route's `BackgroundTasks` to the reply, and would run these before the run ends.
+            self.early_tasks = copy.copy(self.background)
+            source.background.tasks = []
 
     def chunks(self) -> Source:
         """Raises if a response is not an event stream. A route's own content type is ignored, as LLM clients do."""
@@ -46,7 +54,8 @@ class RouteSource:
         """The headers that the route has set. Those of a model's response can name the provider account."""
         headers = [(name.lower(), value) for name, value in self._source.headers.items()] if self._is_response else []
         if self.status >= 400:
-            return {name: value for name, value in headers if name in _RETRY_HEADERS}
+            cors = [] if self._is_fetched else [name for name, _ in headers if _CORS_HEADERS.fullmatch(name)]
+            return {name: value for name, value in headers if name in _RETRY_HEADERS or name in cors}
         if self._is_fetched or not self._is_response:
             return {}
         headers += [("set-cookie", cookie.OutputString()) for cookie in getattr(self._source, "cookies", {}).values()]
