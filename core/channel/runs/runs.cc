@@ -315,7 +315,8 @@ void Runs::endVanished(std::int64_t now_us) {
   const base::Lock lock(parts_.mutex);
   auto& retention = parts_.retention;
   const auto& store = parts_.store;
-  retention.vanished.visitNext([&](const std::string& channel, const VanishedRuns::Record& record) {
+  retention.vanished.visitNext([&](const std::string& channel,
+                                   const VanishedRuns::Record& record) SSE_REQUIRES(parts_.mutex) {
     using Action = VanishedRuns::Action;
     const StoredLog* log = store.find(channel);
     const LocalRunState* state = log != nullptr ? log->growth.get() : nullptr;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -45,8 +46,7 @@ class VanishedRuns {
 
   /// Calls `decide(channel, record)` for up to kMaxVisited records, and applies the Action that it returns. The next
   /// call continues where this one has stopped, or starts over if it has reached the last record.
-  template <typename Decide>
-  void visitNext(const Decide& decide) {
+  void visitNext(const std::function<Action(const std::string&, const Record&)>& decide) {
     auto next = records_.lower_bound(next_channel_);
     for (std::size_t visited = 0; next != records_.end() && visited < kMaxVisited; ++visited) {
       const Action action = decide(next->first, next->second);
