@@ -77,11 +77,15 @@ TEST_CASE("a paused body stays in the socket, and arrives complete and in order 
   while (body.size() < 1'000'000) body += std::to_string(body.size());
   body.resize(1'000'000);
   world.client.send(body.substr(1, 1000));
+  const auto is_in_socket = [&] {
+    int unread = 0;
+    return ::ioctl(upload.exchange().id().fd, FIONREAD, &unread) == 0 && unread >= 1000;
+  };
+  // Nagle's algorithm can hold the bytes in the client until a delayed ACK arrives.
+  world.waitFor([&] { return is_in_socket() || upload.text != "a"; });
   world.pass(Duration(20));
   world.on([&] {
-    int unread = 0;
-    REQUIRE(::ioctl(upload.exchange().id().fd, FIONREAD, &unread) == 0);
-    CHECK(unread >= 1000);
+    CHECK(is_in_socket());
     upload.on_piece = [&] {
       upload.pause();
       world.loop.post([&] { upload.read(); });
