@@ -48,7 +48,7 @@ function longChannel(...parts) {
   const received = parts.flat().map((one) => (one.gap ? one : { data: `${one}`, at: 1000 * one + 1 }));
   return { writes, readers: [{ name: 'reader', received }] };
 }
-const lateReturn = [0, 1, { gap: '{"reason":"unknown-position"}', at: 50_500 }, 49];
+const lateReturn = (reason, ...rest) => longChannel(0, 1, { gap: JSON.stringify({ reason }), at: 50_500 }, 49, ...rest);
 const lateLoss = longChannel(range(0, 10), gapAt(99), 100);
 const lateReplay = longChannel(range(0, 99), gapAt(99), range(0, 101));
 const endlessGaps = longChannel(range(0, 12), ...range(12, 101).map((i) => [gapAt(i), i]));
@@ -177,8 +177,9 @@ const table = {
     ['the reader also misses a surviving one', channels('gap@25 c z'), hole(18, 22), 'lost behind a gap'],
     ['a new epoch hides that one', channels('gap@25 c z'), loss(18, 22)],
     ['a reader returns long after a new epoch', longChannel(0, 1, gapAt(99), 100), loss(2000, 3000)],
-    ['its first events have a further gap', longChannel(lateReturn, gapAt(50.5), range(51, 101)), loss(2000, 3000)],
-    ['a gap follows newer events', longChannel(lateReturn, 51, gapAt(99), 100), loss(2000, 3000), ...both],
+    ['its first events have another gap', lateReturn('unknown-position', gapAt(51), range(51, 101)), loss(2000, 3000)],
+    ['the epoch is unchanged', lateReturn('unknown-id', gapAt(51), range(51, 101)), loss(2000, 3000)],
+    ['a gap follows newer events', lateReturn('unknown-id', 51, gapAt(99), 100), loss(2000, 3000), ...both],
     ['a slow reader receives the gap late', longChannel(0, 1, gapAt(99), range(2, 101)), earlyCrash],
     ['a gap replaces 90 events long after a crash', lateLoss, earlyCrash, ...both],
     ['it does so long after a new epoch', lateLoss, loss(2000, 3000), ...both],

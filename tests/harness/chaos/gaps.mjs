@@ -34,7 +34,7 @@ function storageCauses(reader, { losses }) {
     if (holes) return { from, until, maxGaps: 1 + earlierLosses + holes };
     // A reader that returns late continues with what its node has in memory, which starts elsewhere for each channel.
     const returned = reader.received.find(({ at }) => at > until);
-    const end = returned?.gap?.includes('"unknown-position"') ? returned.at : until;
+    const end = returned?.gap?.match(/"reason":"unknown-(id|position)"/) ? returned.at : until;
     const maxGaps = earlierLosses + maxGapsWhileNodesDiffer(reader, from, end);
     return { from, until: end, maxGaps, skipsEvents: true };
   });
