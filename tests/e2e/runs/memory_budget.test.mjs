@@ -61,7 +61,7 @@ scenario(
     await pause(1100); // so that they have an age
     for (let i = 0; i < 4; i++) await answer(node, `run-${i}`);
     assert.deepEqual([await kept(node, 'news'), await kept(node, 'run-0')], [0, 281]);
-    await until('the age is told', async () => (await node.metric('sse_channel_budget_age_seconds')) >= 1);
+    await until('the age is reported', async () => (await node.metric('sse_channel_budget_age_seconds')) >= 1);
     assert.equal(await node.metric('sse_channel_runs_cut_total'), 0);
   },
 );
