@@ -12,7 +12,7 @@ import { Proxy } from '../../harness/proxy.mjs';
 import { linked, scenario } from '../../harness/stage.mjs';
 import { stopsWarning, warns } from '../../harness/warnings.mjs';
 import { selectTransports, transports } from '../../harness/transports.mjs';
-import { until } from '../../harness/wait.mjs';
+import { until, within } from '../../harness/wait.mjs';
 
 // Each row counts its committed changes, and publishes the count. So the table says what has to arrive.
 const counters = 'CREATE TABLE counters AS SELECT id, 0 AS count FROM generate_series(1, 20) id;';
@@ -148,10 +148,11 @@ describe('input/postgres', { concurrency: 5 }, () => {
       const all = await scene(stage, transports.redis);
       const reader = await readerOf(all.nodes);
       const proxy = all.proxies[all.nodes.indexOf(reader)];
-      proxy.hold();
+      // The link stalls only when the page reaches it, because the node would replace a link that is silent earlier.
+      const stalled = proxy.delayRequestsFrom('data: 1 1\n');
       await all.database.query(`UPDATE counters SET count = 2500 WHERE id = 1;
       SELECT sse_publish('c', '1 ' || n) FROM generate_series(1, 2500) n`);
-      await until('the page is on its way', async () => (await reader.metric('sse_log_waiting')) === 1000);
+      await within('the page is on its way', stalled);
       proxy.cut();
       proxy.restore();
       await assertWhole(stage, all);
