@@ -63,6 +63,11 @@ export class PythonProcess {
     });
   }
 
+  /** Resolves when the process handles calls. Until then, a call would begin later than its history records. */
+  started() {
+    return this.call({ method: 'ping', first: 0 });
+  }
+
   call(message, onEvent) {
     const id = this.#nextId++;
     this.program.child.stdin.write(`${JSON.stringify({ id, ...message })}\n`);

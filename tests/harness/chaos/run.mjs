@@ -65,6 +65,7 @@ async function run() {
     releaseOptions,
   );
   world.python = new PythonProcess(world, python);
+  await world.python.started();
   await recover(world);
   watchBriefWaits(world);
   watchStalls(world);

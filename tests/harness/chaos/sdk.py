@@ -23,6 +23,8 @@ async def chunks(count: int, interval_ms: int) -> AsyncIterator[str]:
 
 
 async def perform(client: AsyncClient, call: dict[str, Any]) -> None:
+    if call["method"] == "ping":
+        return
     method, channel = call["method"], call["channel"]
     if method == "publish":
         await client.publish(channel, call["text"], text=True)
