@@ -62,9 +62,10 @@ Result<std::vector<Property>> translateJavaProperty(const PropertyEntry& entry) 
   }
   if (needsJavaKeyStore(name)) {
     if (value.empty()) return Properties();
-    return invalid(name +
-                   ": Java key stores are not supported; download the certificates as PEM files, and set "
-                   "kafka.ca_file, kafka.client_certificate and kafka.client_key instead");
+    return invalid(name + " is not supported; remove it, and set " +
+                   (name.starts_with("ssl.truststore.")
+                        ? "kafka.ca_file to a PEM file with the CA certificates"
+                        : "kafka.client_certificate and kafka.client_key to PEM files"));
   }
   if (name == "config.providers") {
     if (value.empty()) return Properties();

@@ -21,6 +21,8 @@ constexpr std::string_view kProtectedProperties[] = {
     "heartbeat.interval.ms", "max.poll.interval.ms",
     // With another protocol, the brokers would choose the session timeout and the assignment strategy.
     "group.protocol", "group.protocol.type", "group.remote.assignor",
+    // Nodes that share the file would have the same ID, and fence each other.
+    "group.instance.id",
     // Only the plugin may commit offsets, and only to the brokers.
     "auto.commit.enable", "auto.commit.interval.ms", "offset.store.method"};
 

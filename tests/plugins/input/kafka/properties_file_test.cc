@@ -108,6 +108,13 @@ TEST_CASE("settings that would undo a guarantee, or that only Java has, are repo
   }
 }
 
+TEST_CASE("group.instance.id is ignored, because nodes that share the file would fence each other") {
+  const auto file = PropertiesFile::parse("group.instance.id=app-1", {});
+  REQUIRE(file.ok());
+  CHECK(file->properties.empty());
+  CHECK(file->ignored == std::vector<std::string>{"group.instance.id"});
+}
+
 TEST_CASE("an error in a properties file names the line and the cause, but no secret") {
   for (const auto& [line, cause] :
        {std::pair{"hunter2", "expected name=value"},
@@ -119,6 +126,8 @@ TEST_CASE("an error in a properties file names the line and the cause, but no se
         {"sasl.pasword=hunter2", "got sasl.pasword"},
         {"security.protocol=hunter2", "value of security.protocol"},
         {"ssl.truststore.password=hunter2", "kafka.ca_file"},
+        {"ssl.truststore.type=PEM", "remove it, and set kafka.ca_file"},
+        {"ssl.keystore.key=hunter2", "remove it, and set kafka.client_certificate and kafka.client_key"},
         {"sasl.jaas.config=a.PlainLoginModule required username='a' password='hunter2", "quoted"},
         {"sasl.jaas.config=a.IAMLoginModule required;", "expected PlainLoginModule"}}) {
     const auto file = PropertiesFile::parse(std::string("#\n") + line, {});
