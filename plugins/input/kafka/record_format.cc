@@ -75,6 +75,9 @@ Result<std::string> keyField(std::string_view key, std::string_view path) {
   const auto* field = findField(is_wrapped ? document["payload"] : document, path);
   // A template can also refer to the envelope's own fields, unless the payload is an object.
   if (field == nullptr && is_wrapped && document["payload"].is_array()) field = findField(document, path);
+  if (field == nullptr && path.find('[') != std::string_view::npos) {
+    return failure("the field is missing; for an array element, write .N instead of [N], as in {key.items.0.id}");
+  }
   if (field == nullptr) return failure("the field is missing");
   auto text = scalarText(*field);
   if (!text) return failure("the field " + text.error().text);

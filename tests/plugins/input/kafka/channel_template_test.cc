@@ -70,6 +70,12 @@ TEST_CASE("a template can use an array element, and a field with a dot in its na
   }
 }
 
+TEST_CASE("brackets are part of a field's name, and the error for a missing field shows the syntax for arrays") {
+  CHECK(expanded("u/{key.items[0].id}", R"({"items[0]":{"id":42}})") == "u/42");
+  CHECK(expanded("u/{key.items[0].id}", R"({"items":[{"id":42}]})").ends_with("as in {key.items.0.id}"));
+  CHECK(expanded("u/{key.items.0.id}", R"({"items":[{"id":42}]})") == "u/42");
+}
+
 TEST_CASE("a template can use a key that is a JSON scalar") {
   for (const char* key : {"42", R"("42")", R"( "4\u0032" )", R"({"schema":{"type":"string"},"payload":"42"})"}) {
     CHECK(expanded("u/{json:key}", key) == "u/42");
