@@ -12,11 +12,14 @@
 
 namespace {
 
-/// An HTTP server on its own thread that responds after 50 ms. With an empty status, it closes the connection instead.
-/// It also runs a DNS server for the name nodes.test.
+constexpr const char* kNoResponse = "no response";
+
+/// An HTTP server on its own thread that responds after 50 ms. With an empty status, it closes the connection instead,
+/// and with `kNoResponse` it leaves it open. It also runs a DNS server for the name nodes.test.
 class SlowService {
  public:
-  explicit SlowService(std::string status = "200 OK") : status_(std::move(status)), thread_([this] { serve(); }) {}
+  explicit SlowService(std::string status = "200 OK", std::string body = "[]")
+      : status_(std::move(status)), body_(std::move(body)), thread_([this] { serve(); }) {}
   ~SlowService() {
     is_stopping_ = true;
     thread_.join();
@@ -47,11 +50,13 @@ class SlowService {
   }
 
   void respond(int connection) {
+    if (status_ == kNoResponse) return;
     if (status_.empty()) return endpoint_.hangUp(connection);
-    endpoint_.sendIfOpen(connection, sse::test::Endpoint::ok("[]", status_));
+    endpoint_.sendIfOpen(connection, sse::test::Endpoint::ok(body_, status_));
   }
 
   std::string status_;
+  std::string body_;
   sse::conformance::PollLoop loop_;
   sse::test::Endpoint endpoint_{loop_};
   sse::test::DnsServer dns_{loop_};
@@ -75,6 +80,11 @@ void expectOnlySkips(const std::string& kind, const std::string& flags, const st
   CHECK(verdict.says("\n1 passed, 0 failed"));
 }
 
+tool::Verdict checkWebhook(const SlowService& service, const std::string& only) {
+  return tool::runTool(tool::kZoo + "../plugins/auth-webhook.so --only '" + only +
+                       "' --set webhook.connections=64 --set 'webhook.url=" + service.url() + "'");
+}
+
 }  // namespace
 
 TEST_CASE("correct plugins pass with a slow service") {
@@ -92,9 +102,7 @@ TEST_CASE("the bundled DNS and webhook plugins pass with real servers") {
   const std::string plugins = "../plugins/";
   tool::expectSuccess(plugins + "discovery-dns",
                       "--only discovery: --set dns.name=nodes.test. --set dns.server=" + service.dnsAddress());
-  const auto webhook = tool::runTool(
-      tool::kZoo + plugins +
-      "auth-webhook.so --only auth: --set webhook.connections=64 --set 'webhook.url=" + service.url() + "'");
+  const auto webhook = checkWebhook(service, "auth:");
   CAPTURE(webhook.text);
   CHECK(webhook.says("\n5 passed, 0 failed"));  // the check for ending runs does not apply
 }
@@ -119,6 +127,35 @@ TEST_CASE("no discovery or auth check passes while the service is failing") {
     expectOnlySkips(kind, closing.flags("none", kind + ":", true), "did not respond");
     expectOnlySkips(kind, overloaded.flags("none", kind + ":"), "returned only errors");
   }
+}
+
+TEST_CASE("the check of invalid credentials names the actions that it cannot test, and does not pass") {
+  for (const auto& [permissions, reason] :
+       {std::pair{R"({"publish":["*"],"subscribe":["*"]})",
+                  "passed for admin, but not checked for publish and subscribe,"},
+        {R"({"subscribe":["*"]})", "passed for publish and admin, but not checked for subscribe,"}}) {
+    const auto verdict = checkWebhook(SlowService("200 OK", permissions), "auth: invalid");
+    CAPTURE(verdict.text);
+    CHECK(verdict.says(reason));
+    CHECK(verdict.says("\n1 passed, 0 failed"));
+  }
+}
+
+TEST_CASE("no auth check passes if the plugin decides only on malformed credentials") {
+  const auto verdict = checkWebhook(SlowService("404 Not Found"), "auth:");
+  CAPTURE(verdict.text);
+  CHECK(verdict.says("the plugin returned Unavailable"));
+  CHECK(verdict.says("\n1 passed, 0 failed"));
+}
+
+TEST_CASE("an auth check is skipped if the service never responds") {
+  const SlowService service(kNoResponse);
+  const auto verdict = checkWebhook(service, "auth: each request");
+  CAPTURE(verdict.text);
+  CHECK(verdict.says("did not respond"));
+  CHECK(verdict.says("\n1 passed, 0 failed"));
+  // On its own socket, this plugin has no timeout.
+  expectOnlySkips("auth", service.flags("none", "auth: each request", true), "did not respond");
 }
 
 TEST_CASE("members are not reported as valid without a complete list that has one") {

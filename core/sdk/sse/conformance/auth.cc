@@ -19,11 +19,18 @@ constexpr std::size_t kThreads = 8;
 constexpr int kRounds = 200;
 constexpr int kRoundsWithService = 4;  // few enough for the queue of an HTTP client
 constexpr auto kSoon = 5s;
+constexpr auto kMaxServiceTimeout = 2min;  // on the simulated clock
 
 const char* nameOf(Verdict verdict) {
   constexpr std::array kNames{"Allow", "Deny", "Unauthorized", "Abstain", "Later", "Unavailable"};
   const auto at = static_cast<std::size_t>(verdict);
   return at < kNames.size() ? kNames[at] : "no verdict";
+}
+
+/// Whether the plugin has contacted a service, and has received neither a response nor an error.
+bool isServiceSilent(const ObservedInstance& observed) {
+  const auto& traffic = observed.network().traffic();
+  return observed.usesNetwork() && traffic.responses == 0 && traffic.failures == 0;
 }
 
 /// Waits until everything said Later is answered, then a little longer for what may come twice.
@@ -34,8 +41,14 @@ void finish(ObservedInstance& observed, const Answers& answers) {
   for (auto open = answers.open(); open > 0; open = answers.open()) {
     if (!instance.runUntil([&] { return answers.open() < open; }, kSoon)) break;
   }
-  check.expect(answers.open() == 0, "each Later to be answered within " + std::to_string(kSoon.count()) + " s",
-               std::to_string(answers.open()) + " without an answer", "call answer on every code path");
+  // A plugin whose service hangs can decide only after its own timeout, which may be longer than kSoon.
+  if (answers.open() > 0 && observed.usesNetwork()) instance.pass(kMaxServiceTimeout, 1s);
+  if (answers.open() > 0 && isServiceSilent(observed)) {
+    observed.skipIfUnreachable();
+  } else {
+    check.expect(answers.open() == 0, "each Later to be answered within " + std::to_string(kSoon.count()) + " s",
+                 std::to_string(answers.open()) + " without an answer", "call answer on every code path");
+  }
   observed.awaitResponses();
   instance.pass(1min, 1s);
   for (const auto& fault : answers.faults()) check.fail(fault);
@@ -49,23 +62,57 @@ std::vector<Decision> ask(ObservedInstance& observed, const std::vector<Question
   return answers.decisions();
 }
 
+bool hasVerdict(const std::vector<Decision>& decisions, Verdict verdict) {
+  return std::ranges::count(decisions, verdict, &Decision::verdict) > 0;
+}
+
+/// Requests with well-formed credentials, without which a plugin may never call its service.
+std::vector<Question> wellFormedQuestions() {
+  return {{.action = Action::Publish, .authorization = "Bearer a.b.c"},
+          {.action = Action::Subscribe, .authorization = "Basic YTpi"}};
+}
+
+/// Whether the plugin gets a usable response for well-formed credentials. A plugin can reject malformed ones without
+/// its service, so such rejections do not show that the service works.
+bool decidesWithService(ObservedInstance& observed) {
+  if (!observed.usesNetwork()) return false;
+  const auto responses = observed.network().traffic().responses;
+  const auto decisions = ask(observed, wellFormedQuestions());
+  return observed.network().traffic().responses > responses && !hasVerdict(decisions, Verdict::Unavailable);
+}
+
 /// Marks the check as skipped if `decisions` show only how the plugin behaves during an outage.
 void skipIfUndecided(ObservedInstance& observed, const std::vector<Decision>& decisions) {
   if (observed.skipIfUnreachable()) return;
-  const auto has = [&](Verdict verdict) { return std::ranges::count(decisions, verdict, &Decision::verdict) > 0; };
-  // A plugin can reject malformed credentials without its service, so such rejections do not show that it works.
-  const bool has_decided = has(Verdict::Allow) || has(Verdict::Deny) || has(Verdict::Unauthorized);
-  if (has(Verdict::Unavailable) && !(observed.usesNetwork() && has_decided)) {
+  if (!hasVerdict(decisions, Verdict::Unavailable)) return;
+  const bool has_decided = hasVerdict(decisions, Verdict::Allow) || hasVerdict(decisions, Verdict::Deny) ||
+                           hasVerdict(decisions, Verdict::Unauthorized);
+  if (!has_decided || !decidesWithService(observed)) {
     observed.instance().check().skip(
         "the plugin returned Unavailable; start its service, and pass the address with --set");
   }
 }
 
-/// The anonymous requests, and two with well-formed credentials, without which a plugin may never call its service.
+/// Marks the check as skipped if some actions need no credentials, because it cannot test those. `anonymous` has the
+/// decisions for `anonymousQuestions`.
+void skipIfOpen(Check& check, const std::vector<Decision>& anonymous) {
+  constexpr std::array kActions{"publish", "subscribe", "admin"};
+  std::string open;
+  std::string checked;
+  for (std::size_t i = 0; i < kActions.size(); ++i) {
+    auto& names = anonymous[i].verdict == Verdict::Allow ? open : checked;
+    names.append(names.empty() ? "" : " and ").append(kActions[i]);
+  }
+  if (checked.empty()) return check.skip("nothing crashed, but the plugin allows every action without credentials");
+  if (open.empty()) return;
+  check.skip("passed for " + checked + ", but not checked for " + open +
+             ", which the plugin allows without credentials");
+}
+
 std::vector<Question> typicalQuestions() {
   auto questions = anonymousQuestions();
-  questions.push_back({.action = Action::Publish, .authorization = "Bearer a.b.c"});
-  questions.push_back({.action = Action::Subscribe, .authorization = "Basic YTpi"});
+  const auto well_formed = wellFormedQuestions();
+  questions.insert(questions.end(), well_formed.begin(), well_formed.end());
   return questions;
 }
 
@@ -118,9 +165,7 @@ void checkGarbage(Check& check, const Subject& subject) {
   const auto decisions = ask(observed, questions);
   expectKnown(check, decisions);
   const auto anonymous = ask(observed, anonymousQuestions());
-  if (std::ranges::all_of(anonymous, [](const Decision& each) { return each.verdict == Verdict::Allow; })) {
-    check.skip("nothing crashed, but the plugin allows every action without credentials");
-  }
+  skipIfOpen(check, anonymous);
   skipIfUndecided(observed, decisions);
   for (std::size_t i = 0; i < questions.size(); ++i) {
     // Whoever needs no credentials is let in with bad ones too.
