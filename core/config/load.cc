@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <map>
 
+#include "base/utf8.h"
 #include "config/environment.h"
 #include "config/file.h"
 #include "config/hint.h"
@@ -196,6 +197,9 @@ class Loader {
     if (text->ends_with('\n')) text->pop_back();
     if (text->ends_with('\r')) text->pop_back();
     auto value = valueFromText(row, *text);
+    if (!value && !base::validUtf8(*text)) {
+      return complain(where, name + ": expected UTF-8, got another encoding or binary data; save the file as UTF-8");
+    }
     if (!value) return complain(where, name + ": " + value.error().text);
     if (value->is_null()) return complain(where, name + ": expected a secret, got an empty file");
     loaded_.values.set(index, std::move(value).value(), source);

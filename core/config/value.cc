@@ -93,7 +93,7 @@ std::string choiceMeant(const Row& row, const std::string& text) {
 Result<json> checkedString(const Row& row, const std::string& given) {
   const auto text = choiceMeant(row, given);
   if (text.empty()) return json();
-  if (!base::validUtf8(text)) return refused(row, "invalid UTF-8");
+  if (!base::validUtf8(text)) return invalid("expected " + expectation(row) + ", got invalid UTF-8");
   if (!legalText(row, text)) return refused(row, inQuotes(text));
   return json(text);
 }

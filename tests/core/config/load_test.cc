@@ -327,6 +327,13 @@ TEST_CASE("files of secrets that are missing or empty are errors") {
   CHECK(sources.errors() == Texts{"command line: gossip.secret_key_file: none: expected a secret, got an empty file"});
 }
 
+TEST_CASE("a secret file that is not UTF-8 is rejected with a remedy, and without its contents") {
+  Sources sources;
+  sources.flag("gossip.secret_key_file", sources.folder.file("key", "#Z\xfcrich\nhunter2\n"));
+  CHECK(sources.errors() == Texts{"command line: gossip.secret_key_file: key: expected UTF-8, got another encoding or "
+                                  "binary data; save the file as UTF-8"});
+}
+
 TEST_CASE("no error shows a secret") {
   CHECK(Sources().file(R"({"gossip.secret_key": 12345})").errors() ==
         Texts{"a.json:1: gossip.secret_key: expected a list of strings, got a secret value (not shown)"});
