@@ -137,6 +137,11 @@ constexpr auto kSynonyms = std::to_array<std::pair<std::string_view, std::string
     {"username", "user"},
     {"max_size", "max_bytes"},
     {"max_bytes", "max_size"},
+    {"bootstrap_servers", "brokers"},
+    {"cert_file", "certificate"},
+    {"dir", "path"},
+    {"properties_file", "secret_properties_file"},
+    {"ttl", "max_age"},
 });
 
 /// Returns the option in `group`, which ends with a dot, that `name` probably stands for, or an empty string. The
