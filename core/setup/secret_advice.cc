@@ -58,9 +58,9 @@ bool isBinary(std::string_view secret) {
 }
 
 /// PEM, a NATS .creds file and JSON may have several lines and end with a line break. The parsers of the two URLs
-/// trim white space and check for several lines themselves.
+/// and of Kafka's properties handle white space and several lines themselves.
 bool isDocument(const config::Row& row, std::string_view secret) {
-  if (row.key == "postgres.url" || row.key == "redis.url") return true;
+  if (row.key == "postgres.url" || row.key == "redis.url" || row.key == "kafka.secret_properties") return true;
   return contains(secret, "-----BEGIN ") || (secret.starts_with('{') && contains(secret, "\n"));
 }
 

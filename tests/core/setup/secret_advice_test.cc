@@ -16,8 +16,11 @@ constexpr Option reloadingSecret(const char* key, OptionType type = OptionType::
 }
 
 config::Values withSecrets(SecretFlags flags) {
-  static constexpr std::array kRows = {reloadingSecret("jwt.secret"), reloadingSecret("jwt.previous_secret"),
-                                       reloadingSecret("postgres.url"), reloadingSecret("gossip.secret_key"),
+  static constexpr std::array kRows = {reloadingSecret("jwt.secret"),
+                                       reloadingSecret("jwt.previous_secret"),
+                                       reloadingSecret("postgres.url"),
+                                       reloadingSecret("gossip.secret_key"),
+                                       reloadingSecret("kafka.secret_properties"),
                                        reloadingSecret("other.keys", OptionType::List)};
   config::Registry registry;
   kernel::addCoreTables(registry);
@@ -79,6 +82,11 @@ TEST_CASE("white space at the end of any line of a list of secrets causes a warn
   CHECK(idsFor("cluster.secret", "12345678 \n87654321") == AdviceIds{"secret-white-space"});
   CHECK(idsFor("cluster.secret", "12345678\n87654321\t") == AdviceIds{"secret-white-space"});
   CHECK(idsFor("jwt.secret", " ") == AdviceIds{"secret-white-space"});
+}
+
+TEST_CASE("white space at the end of a line of Kafka properties causes no warning") {
+  CHECK(idsFor("kafka.secret_properties", "security.protocol=SSL ").empty());
+  CHECK(idsFor("kafka.secret_properties", "security.protocol=SSL \nclient.id=a").empty());
 }
 
 TEST_CASE("after a reload, the warning remains for a corrected secret that needs a restart") {
