@@ -47,7 +47,7 @@ class ConsulDiscovery final : public sse::Discovery {
     request_.url = settings.string("consul.url");
     const auto url = sse::urlOf(request_.url);
     if (!url) return sse::invalid("consul.url: " + url.error().text);
-    place_ = url->shown();
+    shown_url_ = url->shown();
     if (settings.has("consul.token")) request_.headers = {{"X-Consul-Token", settings.string("consul.token")}};
     sse::HttpClientSettings terms;
     if (url->tls) {
@@ -72,8 +72,8 @@ class ConsulDiscovery final : public sse::Discovery {
   }
 
   [[nodiscard]] sse::Readiness ready() const override {
-    if (known_) return {};
-    return {false, problem_.empty() ? place_ + " has not responded yet" : place_ + ": " + problem_};
+    if (members_) return {};
+    return {false, problem_.empty() ? shown_url_ + " has not responded yet" : shown_url_ + ": " + problem_};
   }
 
  private:
@@ -85,36 +85,36 @@ class ConsulDiscovery final : public sse::Discovery {
   }
 
   void take(sse::Result<Members> members) {
-    if (!members) return complain(members.error().text);
+    if (!members) return reportProblem(members.error().text);
     problem_.clear();
-    if (known_ && sameAs(*members)) return;
-    known_ = std::move(*members);
-    host_->bus().publish(sse::MembershipChanged{"consul", *known_});
+    if (members_ && isUnchanged(*members)) return;
+    members_ = std::move(*members);
+    host_->bus().publish(sse::MembershipChanged{"consul", *members_});
   }
 
   /// Logs `problem` unless it repeats the last one. The previous member list stays in use; without one, the node waits.
-  void complain(const std::string& problem) {
-    if (!known_ && problem_.empty()) host_->bus().publish(sse::MembershipChanged{"consul", {}, true});
+  void reportProblem(const std::string& problem) {
+    if (!members_ && problem_.empty()) host_->bus().publish(sse::MembershipChanged{"consul", {}, true});
     if (std::exchange(problem_, problem) == problem) return;
     host_->log().write(sse::Level::Warning, "consul-unavailable",
                        "cannot get the nodes from Consul; keeping the previous list",
-                       {{"url", place_}, {"what", problem}});
+                       {{"url", shown_url_}, {"what", problem}});
   }
 
-  [[nodiscard]] bool sameAs(const Members& members) const {
-    return std::equal(members.begin(), members.end(), known_->begin(), known_->end(), [](const auto& a, const auto& b) {
-      return a.address == b.address && a.http_port == b.http_port;
-    });
+  [[nodiscard]] bool isUnchanged(const Members& members) const {
+    return std::equal(
+        members.begin(), members.end(), members_->begin(), members_->end(),
+        [](const auto& a, const auto& b) { return a.address == b.address && a.http_port == b.http_port; });
   }
 
   sse::Host* host_ = nullptr;
   sse::HttpRequest request_;
-  std::string place_;  ///< the URL without its query, for log and status messages
+  std::string shown_url_;  ///< the URL without its query, for log and status messages
   sse::Duration interval_{};
   std::unique_ptr<sse::HttpClient> http_;
   sse::Registration timer_;
-  std::optional<Members> known_;  ///< the members in the last valid response
-  std::string problem_;           ///< why the last request failed; empty if it succeeded
+  std::optional<Members> members_;  ///< the members in the last valid response
+  std::string problem_;             ///< why the last request failed; empty if it succeeded
 };
 
 }  // namespace
