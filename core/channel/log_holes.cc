@@ -8,11 +8,14 @@
 namespace sse::channel {
 namespace {
 
-/// Returns how far the node that created an Edit or a Begin had read the epoch `log`, or 0 for any other mark.
-std::uint64_t lastReadBy(const Mark& mark, const Tag& log) {
-  if (const auto* edit = std::get_if<EditMark>(&mark)) return edit->read.origin == log ? edit->read.number : 0;
+/// Returns the number of the event in the epoch `log` on which `mark` depends, or 0 if there is none. An End that does
+/// not come from the writer has none, because it also applies to a run that the log has lost.
+std::uint64_t basisOf(const Mark& mark, const Tag& log) {
+  const auto number_of = [&log](const Identity& event) { return event.origin == log ? event.number : 0; };
+  if (const auto* edit = std::get_if<EditMark>(&mark)) return number_of(edit->read);
   const auto* written = std::get_if<WriterMark>(&mark);
-  return written != nullptr ? written->basis.read : 0;
+  if (written == nullptr || written->endsFromOutside()) return 0;
+  return written->step == Step::Begin ? written->basis.read : number_of(written->after);
 }
 
 }  // namespace
@@ -55,7 +58,7 @@ PriorLoss LogHoles::before(const Mark& mark, const Stamped& stamped, const Run& 
   return {.is_possible = follows_text(newest()),
           .is_unbounded = follows_text(newest_unbounded_),
           .is_reported = follows_text(newest()) && base + newest() < run.unverified_upto,
-          .includes_basis = covering(lastReadBy(mark, stamped.id.origin)).has_value()};
+          .includes_basis = covering(basisOf(mark, stamped.id.origin)).has_value()};
 }
 
 }  // namespace sse::channel

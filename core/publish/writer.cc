@@ -144,8 +144,13 @@ void Writer::decide() {
     return abort(std::move(rejection->error));
   }
   if (body != nullptr) return resume(found, *body);
-  if (run.growing() && !config_.renews) return open(found, Step::Open);
+  if (run.growing() && !renews(found)) return open(found, Step::Open);
   beginRun(found);
+}
+
+/// A writer sends `?new=true` only once, so it still applies if a failover has undone the replacement.
+bool Writer::renews(const channel::ChannelState& found) const {
+  return config_.renews || (config_.resumes && config_.key != 0 && config_.key == found.vanished_key);
 }
 
 bool Writer::mayLackMarks(const channel::ChannelState& found) const {
@@ -178,7 +183,7 @@ std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState
     return Rejection{
         tryAgain("channel: this node does not know the run and cannot reach its peers; retry on another node")};
   }
-  if (body == nullptr && run.ended() && !config_.renews) {
+  if (body == nullptr && run.ended() && !renews(found)) {
     return Rejection{takenNoMore("channel: it has ended; to start a new run, add ?new=true"), Conflict::NewRequired};
   }
   if ((config_.from > 0 || config_.resumes) && run.deleted) return Rejection{whyClosed(run)};
@@ -194,7 +199,7 @@ std::optional<Writer::Rejection> Writer::rejectionBy(const channel::ChannelState
         takenNoMore("channel: it contains ordinary events, and a run would end it for its subscribers; use another "
                     "channel name, or delete the channel first")};
   }
-  if (body != nullptr || !run.growing() || config_.renews || run.state == channel::Run::Writer::None) {
+  if (body != nullptr || !run.growing() || renews(found) || run.state == channel::Run::Writer::None) {
     return std::nullopt;
   }
   return Rejection{takenNoMore("channel: it has another writer; send that writer's Idempotency-Key to resume its run, "
@@ -253,6 +258,8 @@ void Writer::open(const channel::ChannelState& found, Step step) {
 
 /// Handles the outcome of appending the Begin or Open. Only now is it certain how much of the body is stored.
 void Writer::opened(const channel::Submission& outcome) {
+  // If a failover loses this mark, the later ones must not start a run that lacks its first chunks.
+  if (appender_.shared().hasLog()) mark_.after = outcome.identity;
   if (isOver()) {
     if (outcome.accepted()) appendMark(nextMark(Step::Away), Source::Writer, nullptr);
     return;
@@ -521,7 +528,7 @@ void Writer::close() {
   mark.ending = config_.ends() ? Ending::Done : Ending::None;
   mark.to = at_;
   mark.digest = digest_.value_or(0);
-  if (config_.ends()) mark.after = snapshot().newest;
+  if (config_.ends() && !appender_.shared().hasLog()) mark.after = snapshot().newest;
   appendMark(mark, lastSource(), [this](const channel::Submission& outcome) {
     const bool stored = outcome.accepted() || outcome.outcome == channel::Submission::Outcome::Unconfirmed;
     if (!stored) return failAppend(outcome);

@@ -142,6 +142,7 @@ class Writer final : public std::enable_shared_from_this<Writer> {
   [[nodiscard]] Error offsetError(bool knows_key) const;
   /// Returns true if marks that a peer has not delivered yet could change whether `decide` accepts the request.
   [[nodiscard]] bool mayLackMarks(const channel::ChannelState& found) const;
+  [[nodiscard]] bool renews(const channel::ChannelState& found) const;
   void resume(const channel::ChannelState& found, const channel::Body& body);
   void takeOver();
   void beginRun(const channel::ChannelState& found);

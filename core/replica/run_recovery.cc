@@ -25,10 +25,11 @@ void RunRecovery::Recovery::add(const channel::EntryRef& entry) {
     if (has_missed_events) loss.is_possible = loss.is_unbounded = true;
     if (found.lost != 0) loss.unread_upto = found.lost - (stamped.position - stamped.id.number);
     run_state.addFromLog(mark, stamped, loss, max_rejected_ranges);
+    has_marks = true;
     has_missed_events = has_missed_events && run_state.run.placed != entry->position();
   } else if (entry->kind() == EventKind::DeleteChannel) {
     run_state.erase(entry->identity().number, entry->position());
-    has_missed_events = false;
+    has_missed_events = has_marks = false;
     found.plain = false;
   } else if (entry->deliverable()) {
     run_state.noteOrdinary(entry->identity());
@@ -169,7 +170,7 @@ void RunRecovery::onPage(const std::string& channel, const LogPages::Page& page)
   for (const auto& entry : page.entries) recovery.add(entry);
   // Stop reading early if the channel has only ordinary events, because no run can begin in such a channel. The
   // exception is a Begin that raced with those events, so keep reading if the journal has skipped marks here.
-  const bool ordinary = found.plain && !found.run_state.run.begun() && !journal_.runs().isSkipped(channel);
+  const bool ordinary = found.plain && !recovery.has_marks && !journal_.runs().isSkipped(channel);
   if (page.upto < recovery.until && !ordinary) return readAfter(channel, page.upto);
   for (const auto& entry : recovery.meanwhile) recovery.add(entry);
   journal_.runs().recover(channel, std::move(found), base::microseconds(control_.now()));

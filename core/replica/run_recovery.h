@@ -70,6 +70,7 @@ class RunRecovery {
     std::size_t max_rejected_ranges = 0;
     std::uint64_t until = 0;         ///< pages are read up to this position
     bool has_missed_events = false;  ///< since the last chunk, the log has evicted events before this node read them
+    bool has_marks = false;          ///< a mark, possibly a rejected one, was read since the last deletion
     bool is_outdated = false;        ///< a hole has arrived since the recovery began, so it must start over
     std::vector<channel::EntryRef> meanwhile;
     std::size_t meanwhile_bytes = 0;

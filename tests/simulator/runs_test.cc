@@ -83,6 +83,10 @@ TEST_CASE("seeds that found rare faults pass") {
   CHECK_MESSAGE(fault_in({.fault_free = true}, 47324).empty(), "a POST into a run passes the run's Begin");
   CHECK_MESSAGE(fault_in({.fault_free = true, .pauses = true}, 16354920886586295129U).empty(), "the End counts it");
 
+  const Simulation::Kind failing_over{.has_log = true, .fails_over = true};
+  CHECK_MESSAGE(fault_in(failing_over, 16184226688143867045U).empty(), "a chunk of a lost run is read from the log");
+  CHECK_MESSAGE(fault_in(failing_over, 16105048843080726116U).empty(), "a run begins among the posts to a lost one");
+
   const Simulation::Kind evicting{.has_log = true, .pauses = true, .evicts = true};
   CHECK_MESSAGE(fault_in(evicting, 1215234309426461965U).empty(), "evicted text is resent");
   CHECK_MESSAGE(fault_in(evicting, 15100603218915866559U).empty(), "only a part of the text is resent");

@@ -33,7 +33,7 @@ struct PriorLoss {
   bool is_possible = false;       ///< a hole follows the last mark that stated the body's length (Run::placed)
   bool is_unbounded = false;      ///< such a hole has no known survivor, so every reader receives a gap for it
   bool is_reported = false;       ///< the newest such hole lies between two bodies, which also causes a gap for it
-  bool includes_basis = false;    ///< the mark is a Begin or an Edit, and its node had read events that are now lost
+  bool includes_basis = false;    ///< the mark depends on an event that is now lost, such as its writer's Begin
   std::uint64_t unread_upto = 0;  ///< the log evicted events up to this number before this node could read them
 };
 

@@ -78,6 +78,11 @@ bool defersForcedEnd(Retention& retention) {
   return true;
 }
 
+bool dependsOnLostEvent(const Entry& entry, const LogHoles& holes) {
+  if (holes.boundedCount() == 0) return false;
+  return holes.before(parseMark(entry.idempotency()), {{}, entry.position(), entry.identity()}, {}).includes_basis;
+}
+
 bool isAmong(const Identity& event, const std::vector<Identity>& highest) {
   return event.number <= highestOf(highest, event.origin);
 }
@@ -178,6 +183,7 @@ ChannelState Runs::state(std::string_view channel) const {
   state.run = run_state.run;
   state.may_miss_lost_writers =
       parts_.names.followsLog() && state.run.growing() && parts_.intake.marks.lossInLog() >= state.run.renumbered;
+  state.vanished_key = parts_.retention.vanished.keyOfSuccessor(log->name(), state.run);
   state.turn = run_state.turn;
   state.first_edit = run_state.edits.first();
   state.newest_edit = run_state.edits.changed();
@@ -423,6 +429,8 @@ Runs::Older Runs::judgeOlder(const Entry& entry, const Query& query) const {
   }
   // The page was read before a failover lost this mark and its verdict. The reader receives a gap at the hole.
   if (parts_.retention.holes.covering(entry.identity().number)) return Older::Hidden;
+  // A channel in which every mark was rejected has no run, so it does not keep its list of rejected marks.
+  if (dependsOnLostEvent(entry, parts_.retention.holes)) return Older::Hidden;
   const StoredLog* log = parts_.store.find(entry.channel());
   if (log == nullptr || !log->growth) return Older::Shown;
   const RejectedRanges& rejected = log->growth->left_out;

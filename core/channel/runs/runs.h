@@ -39,6 +39,7 @@ struct ChannelState {
   std::uint64_t newest_edited_event = 0;  ///< event number of the newest Edit that carried an event
   std::size_t value_bytes = 0;            ///< approximate memory of the values that Edits have set
   std::uint64_t log_loss = 0;             ///< event number of the event log's newest loss report, or 0
+  std::uint64_t vanished_key = 0;         ///< key of a run that had replaced `run` until a failover lost it, or 0
   /// The event log may have lost writers of the run that other nodes have seen; see Run::nextWriter.
   bool may_miss_lost_writers = false;
   Headroom headroom = Headroom::Plenty;

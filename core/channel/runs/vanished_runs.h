@@ -20,6 +20,7 @@ class VanishedRuns {
  public:
   struct Record {
     std::uint64_t run = 0;
+    std::uint64_t key = 0;  ///< of the run's newest body
     Identity last_activity;
     std::int64_t noticed_us = 0;
     std::uint32_t timeout_ms = 0;
@@ -39,9 +40,16 @@ class VanishedRuns {
   explicit VanishedRuns(RunCounts& counts) : counts_(counts) {}
 
   void add(const std::string& channel, const Run& run, std::int64_t now_us) {
-    if (!records_.insert_or_assign(channel, Record{run.id, run.touched_id, now_us, run.timeout_ms}).second) return;
+    const Record record{run.id, run.body.key, run.touched_id, now_us, run.timeout_ms};
+    if (!records_.insert_or_assign(channel, record).second) return;
     ++counts_.vanished;
     counts_.state_bytes += bytesOf(channel);
+  }
+
+  /// Returns the key of the vanished run that had replaced `current`, or 0 if there is none.
+  [[nodiscard]] std::uint64_t keyOfSuccessor(const std::string& channel, const Run& current) const {
+    const auto found = records_.find(channel);
+    return found != records_.end() && current.begun() && current.id < found->second.run ? found->second.key : 0;
   }
 
   /// Calls `decide(channel, record)` for up to kMaxVisited records, and applies the Action that it returns. The next

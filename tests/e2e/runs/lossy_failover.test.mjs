@@ -7,6 +7,7 @@ import { redisNodes, redisServer } from '../../harness/redis.mjs';
 import { assertRefused, has, isIn, key, Put, put, readAll, runStateOf, shown } from '../../harness/runs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
+import { warns } from '../../harness/warnings.mjs';
 
 const options = { seconds: 90 };
 const open = '/publish/run?end=false&writer_timeout=5m';
@@ -18,7 +19,7 @@ async function write(node, path, body, headers) {
   assert.equal(response.status, 200, JSON.stringify(response));
 }
 
-const textAt = async (stage, node) => shown(await readAll(stage, node, '/subscribe/run')).join('');
+const textAt = async (stage, node, run = 'run') => shown(await readAll(stage, node, `/subscribe/${run}`)).join('');
 const offsetOf = async (server) => Number((await server.cli('info')).match(/master_repl_offset:(\d+)/)[1]);
 
 async function proxyTo(stage, server) {
@@ -28,10 +29,10 @@ async function proxyTo(stage, server) {
 }
 
 /**
- * Calls `kept(ahead, behind)`, whose writes survive, and `lost(ahead)`, whose writes do not. It returns after the
- * failover. `behind` cannot reach Redis until `reconnect` is called.
+ * Calls `kept(ahead, behind)`, whose writes survive, `lost(ahead)`, whose writes do not, and `meanwhile(ahead)` while
+ * there is no master. It returns after the failover. `behind` cannot reach Redis until `reconnect` is called.
  */
-async function failOver(stage, kept, lost) {
+async function failOver(stage, kept, lost, meanwhile) {
   const master = await redisServer(stage, ['--repl-diskless-sync-delay', '0']);
   const replication = await proxyTo(stage, master);
   const replica = await redisServer(stage, ['--replicaof', '127.0.0.1', String(replication.port)]);
@@ -52,6 +53,10 @@ async function failOver(stage, kept, lost) {
   await lost(ahead);
 
   await master.kill();
+  if (meanwhile) {
+    await warns(ahead, /redis-away/);
+    await meanwhile(ahead);
+  }
   await replica.cli('replicaof', 'no', 'one');
   await until('the gap of the failover', () => hasGap(readers[0]), 30_000);
   const reconnect = async () => {
@@ -157,6 +162,52 @@ scenario(
   },
   options,
 );
+
+scenario(
+  'a chunk that waited during a failover does not continue a run whose beginning is lost',
+  async (stage) => {
+    const path = '/publish/other?end=pause&writer_timeout=5m';
+    let writer;
+    const { ahead, behind, reconnect } = await failOver(
+      stage,
+      (node) => write(node, '/publish/run', 'unrelated'),
+      async (node) => {
+        writer = new Put(stage, node, path, from(0)).write('0,');
+        await has(node, 'other', 2);
+      },
+      async (node) => {
+        writer.write('1,');
+        await until('the chunk waits for Redis', async () => (await node.metric('sse_log_waiting')) > 0);
+      },
+    );
+    await reconnect();
+    assert.equal((await writer.answer()).status, 503);
+    await write(ahead, '/publish/other?resume=true', '0,1,2', from(0));
+    for (const node of [ahead, behind]) assert.equal(await textAt(stage, node, 'other'), '0,1,2[done]');
+  },
+  options,
+);
+
+for (const [state, previous] of Object.entries({ finished: '/publish/run', open: paused })) {
+  scenario(
+    `a writer begins again if the failover has brought back the ${state} run that it replaced`,
+    async (stage) => {
+      const { ahead, behind, reconnect } = await failOver(
+        stage,
+        (node) => write(node, previous, 'previous', key('previous')),
+        (node) => write(node, `${paused}&new=true`, '0,', from(0)),
+      );
+      await reconnect();
+      assertRefused(await put(ahead, `${paused}&resume=true`, 'late', key('other')), 409, 'new-required');
+      assertRefused(await put(ahead, `${paused}&resume=true`, '1,', from(2)), 409, 'offset-mismatch');
+      await write(ahead, '/publish/run?resume=true', '0,1', from(0));
+      await has(behind, 'run', 3);
+      await isIn(behind, 'run', 'done');
+      for (const node of [ahead, behind]) assert.equal(await textAt(stage, node), '0,1[done]');
+    },
+    options,
+  );
+}
 
 scenario(
   'a node that knows only the previous run does not finish the stream of a reader of the next one',
