@@ -45,6 +45,10 @@ const std::string& streamHead() {
   return head;
 }
 
+bool startsWithPublish(std::string_view request) {
+  return request.starts_with("POST /publish") || request.starts_with("POST /channel");
+}
+
 }  // namespace
 
 std::vector<http::Header> asHeaders(std::string_view lines) {
@@ -270,7 +274,7 @@ std::size_t Connection::process(std::string_view bytes) {
   while (used < bytes.size() && !closed_ && !held_ && !pieces_ && framing_.keep_alive && !crammed()) {
     const auto rest = bytes.substr(used);
     // A subscription would take over the socket, and send the paused responses early.
-    if (output_pauses_ > 0 && !rest.starts_with("POST ")) break;
+    if (output_pauses_ > 0 && !startsWithPublish(rest)) break;
     if (first_ && preface(rest)) return closed_ ? bytes.size() : used;
     std::size_t head_size = server_.last_post_.recognise(rest.substr(0, server_.settings_.headers), head);
     if (head_size == 0) {
@@ -298,7 +302,7 @@ std::size_t Connection::process(std::string_view bytes) {
                 head.method == http::Method::Head};
     server_.metrics_.requests.add();
     behind_ = rest.substr(whole);
-    precedes_post_ = behind_.starts_with("POST ");
+    precedes_publish_ = startsWithPublish(behind_);
     server_.handler_.onRequest(*this, head, body);
     body_.clear();
     body_room_.reset();
@@ -510,8 +514,8 @@ void Connection::answered() {
 }
 
 bool Connection::pauseOutput() {
-  if (precedes_post_) ++output_pauses_;
-  return precedes_post_;
+  if (precedes_publish_) ++output_pauses_;
+  return precedes_publish_;
 }
 
 void Connection::resumeOutput() {

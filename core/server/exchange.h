@@ -169,7 +169,7 @@ class Exchange {
   void reopen() { held_ = false; }
   /// An alternative to `hold` for pipelined HTTP/1 requests. The requests that have already arrived are processed, but
   /// nothing is sent or received until each successful call is matched by `resumeOutput`. Returns false, and does
-  /// nothing, unless a `POST` follows this request. [loop]
+  /// nothing, unless a publish follows this request. [loop]
   [[nodiscard]] virtual bool pauseOutput() { return false; }
   virtual void resumeOutput() {}
 
