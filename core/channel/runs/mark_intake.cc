@@ -53,6 +53,14 @@ bool mayResumeAtStaleOffset(const Run& run, const WriterMark& mark, std::uint64_
   return run.growing() && skipped_upto >= run.placed && mark.run == run.id && mark.writer > run.writer;
 }
 
+/// With the relay, returns true if an event was posted to the run that `mark` begins, but has arrived here first.
+/// `origin` is the epoch of the mark, whose node begins a first run only in a channel without ordinary events.
+bool isOvertakenBegin(const StoredLog& log, const WriterMark& mark, const Tag& origin) {
+  if (mark.step != Step::Begin || log.growth->run.begun() || !log.plain || log.size() == 0) return false;
+  const Entry& newest = *log.newest();
+  return newest.deliverable() && newest.history() && newest.identity().origin != origin;
+}
+
 /// Returns true if the channel has had an event after `position`, whether or not that event is still in memory.
 bool hasChangedAfter(const StoredLog& log, std::uint64_t position) {
   return log.floor() > position || log.after(position) < log.size();
@@ -251,6 +259,7 @@ Admitted MarkIntake::admitFromRelay(StoredLog& log, const WriterMark& mark, Entr
   // The mark revokes a `lost` End of a run whose chunks this node has never seen. A reader that resumed here at that
   // End may already have the bytes that follow, so it needs a gap.
   const bool revives_unseen = verdict.accepted && run.ending == Ending::Lost && !run.measured && same_body;
+  const bool lacks_posted = !own && isOvertakenBegin(log, mark, arrival.identity.origin);
   if (verdict.gap || revives_unseen || (verdict.accepted && doubted)) addGap(log, arrival.now_us);
   if (own) arrival.identity.number = store_.head() + 1;
   const EntryRef end = run.end;
@@ -263,6 +272,8 @@ Admitted MarkIntake::admitFromRelay(StoredLog& log, const WriterMark& mark, Entr
   }
   if (end && run.start == start) undoLost(run_state, *end);
   append(log, *entry, arrival);
+  // The gap follows the Begin, because readers of a run start there.
+  if (lacks_posted) addGap(log, arrival.now_us);
   return Admitted::Yes;
 }
 

@@ -114,6 +114,12 @@ void Progress::reportReach() {
   if (cut_off_at_.has_value() != was_cut_off) hub_.host.bus().publish(ReachChanged{!was_cut_off});
 }
 
+/// While no peer reads, a crash would lose new events. A peer whose links have just broken then gets time to reconnect.
+bool Progress::isAwaited(const Member& member, Clock::time_point now) const {
+  if (member.awaited(now)) return true;
+  return member.taken() && now - member.reading.stopped < PeerHealth::kTimeout && !keptElsewhere(0);
+}
+
 void Progress::tellAcknowledged() {
   reportReach();
   if (!hub_.host.bus().wanted(PeersAcknowledged::kTopic)) return;
@@ -125,7 +131,7 @@ void Progress::tellAcknowledged() {
     if (link->isJoining(now)) least = 0;
   }
   for (const auto& [key, member] : links_.members) {
-    if (member->awaited(now)) least = 0;
+    if (isAwaited(*member, now)) least = 0;
     if (for_absent) least = std::min(least, member->taken().value_or(least));
     // Publishers never wait for an original node, but a leaving node waits for the events that are being posted to one.
     const bool leaving = hub_.state == NodeStateChanged::State::Leaving;
@@ -147,7 +153,7 @@ void Progress::reportHealthyPeers(std::uint64_t confirmed, Clock::time_point now
     if (link->isJoining(now)) health_.note(link->peer().tag, 0);
   }
   for (const auto& [key, member] : links_.members) {
-    if (member->awaited(now)) health_.note(member->peer().tag, 0);
+    if (isAwaited(*member, now)) health_.note(member->peer().tag, 0);
   }
   const auto report = health_.update(confirmed, newest_, now);
   if (report.deadline && !health_timer_.active()) {

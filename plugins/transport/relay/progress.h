@@ -60,6 +60,7 @@ class Progress {
   void noteReading(const Tag& peer);
   [[nodiscard]] bool misses() const;
   [[nodiscard]] bool keptElsewhere(std::uint64_t position) const;
+  [[nodiscard]] bool isAwaited(const Member& member, Clock::time_point now) const;
   void reportReach();
   void reportHealthyPeers(std::uint64_t confirmed, Clock::time_point now);
   void tellLag(Clock::time_point now);

@@ -4,9 +4,12 @@ import net from 'node:net';
 import { onEachTransport } from '../../harness/cluster.mjs';
 import { call, ndjson } from '../../harness/http.mjs';
 import { form, hub, hubConfig, signed, withToken } from '../../harness/mercure.mjs';
+import { freePort } from '../../harness/node.mjs';
+import { Proxy } from '../../harness/proxy.mjs';
 import { released } from '../../harness/released.mjs';
 import { isIn, key, put, readAll, relayNodes, shown } from '../../harness/runs.mjs';
-import { scenario } from '../../harness/stage.mjs';
+import { linked, scenario } from '../../harness/stage.mjs';
+import { hosts } from '../../harness/syncs.mjs';
 import { pause, until } from '../../harness/wait.mjs';
 
 const config = { channels: [{ match: 'value', latest: true }] };
@@ -132,6 +135,41 @@ scenario('the end of a run does not overtake an event that another node has ackn
   keepsOrder(stage),
 );
 
+for (const [end, outcome] of Object.entries({ true: 'done', stopped: 'stopped' })) {
+  scenario(`an event that overtakes the beginning of its run causes a gap, with end=${end}`, async (stage) => {
+    const { nodes, ways } = await relayNodes(stage, 3);
+    const [a, b, lagging] = nodes;
+    const early = await stage.subscribe(lagging, '/subscribe/run');
+    const release = ways[2].delay();
+    await open(a, 'run');
+    await isIn(b, 'run', 'growing');
+    await post(b, '/publish/run', 'first');
+    await until('the event arrives', () => early.events.length > 0);
+    release();
+    await isIn(lagging, 'run', 'growing');
+    await post(lagging, `/publish/run?end=${end}`, '');
+    await isIn(b, 'run', outcome);
+    assert.deepEqual(shown(await readAll(stage, lagging, '/subscribe/run')), ['gap', `[${outcome}]`]);
+    assert.deepEqual(shown(await readAll(stage, b, '/subscribe/run')), ['first', `[${outcome}]`]);
+  });
+}
+
+scenario('a node that has just lost all its links waits for a peer to reconnect', async (stage) => {
+  const ports = [await freePort(), await freePort()];
+  const proxies = await Promise.all(ports.map((port) => Proxy.to({ port })));
+  stage.defer(() => proxies.forEach((proxy) => proxy.close()));
+  const start = (port, i) => stage.node({ node: { name: 'ab'[i] }, http: { port }, hosts: hosts(proxies[1 - i].port) });
+  const nodes = await Promise.all(ports.map(start));
+  await linked(nodes);
+  const cutAt = performance.now();
+  for (const proxy of proxies) proxy.cut();
+  const isLinked = async () => (await nodes[0].status()).cluster.nodes.some(({ link }) => link === 'connected');
+  await until('the links are down', async () => !(await isLinked()));
+  assert.equal((await post(nodes[0], '/publish/news')).status, 200);
+  const elapsed = performance.now() - cutAt;
+  assert.ok(elapsed >= 450, `the event was acknowledged ${elapsed} ms after the links broke`);
+});
+
 scenario('pipelined responses stay in order when only some of them wait', async (stage) => {
   const [node] = (await relayNodes(stage, 2)).nodes;
   await open(node, 'run');
@@ -151,7 +189,7 @@ scenario('pipelined responses stay in order when only some of them wait', async 
   );
 });
 
-scenario('pipelined publishes share one wait, and no response is sent before it ends', async (stage) => {
+async function sharesOneWait(stage, method) {
   const { nodes, ways } = await relayNodes(stage, 2);
   const [node] = nodes;
   ways[1].delay();
@@ -161,12 +199,18 @@ scenario('pipelined publishes share one wait, and no response is sent before it 
   socket.on('data', (chunk) => (text += chunk));
   const request = (query) => `POST /publish/news${query} HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx`;
   const publishes = ['', '', '?subscribers=maybe', '', '?wait=journal'].map(request).join('');
-  socket.write(`${publishes}GET /subscribe/news HTTP/1.1\r\nHost: a\r\n\r\n`);
+  socket.write(`${publishes}${method} /subscribe/news HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n`);
   await until('a response arrives', () => text !== '');
   assert.equal(await countWaits(node), 3);
   await until('the stream opens', () => text.includes('text/event-stream'));
   assert.deepEqual(text.match(/(?<=HTTP\/1.1 )\d+/g).map(Number), [200, 200, 400, 200, 200, 200]);
-});
+}
+
+for (const method of ['GET', 'POST']) {
+  scenario(`pipelined publishes share one wait, and ${method} /subscribe sends no response before it ends`, (stage) =>
+    sharesOneWait(stage, method),
+  );
+}
 
 scenario('the parameter wait does not shorten the wait of publish.wait: peers', async (stage) => {
   const { nodes, ways } = await relayNodes(stage, 2, { publish: { wait: 'peers' } });
