@@ -49,20 +49,20 @@ class ConsulDiscovery final : public sse::Discovery {
     if (!url) return sse::invalid("consul.url: " + url.error().text);
     shown_url_ = url->shown();
     if (settings.has("consul.token")) request_.headers = {{"X-Consul-Token", settings.string("consul.token")}};
-    sse::HttpClientSettings terms;
+    sse::HttpClientSettings client_settings;
     if (url->tls) {
       auto tls = host.tlsClient({.options = "consul", .ca_file = settings.string("consul.ca_file")});
       if (!tls) return tls.error();
-      terms.tls = *tls;
+      client_settings.tls = *tls;
     }
-    auto http = host.httpClient(terms);
+    auto http = host.httpClient(client_settings);
     if (!http) return http.error();
     http_ = std::move(*http);
     return {};
   }
 
   sse::Result<void> start() override {
-    ask();
+    poll();
     return {};
   }
 
@@ -77,14 +77,14 @@ class ConsulDiscovery final : public sse::Discovery {
   }
 
  private:
-  void ask() {
-    http_->send(request_, [this](const sse::Result<sse::HttpAnswer>& answer) {
-      take(answer ? membersOf(*answer) : answer.error());
-      timer_ = host_->loop().after(interval_, [this] { ask(); });
+  void poll() {
+    http_->send(request_, [this](const sse::Result<sse::HttpAnswer>& response) {
+      updateMembers(response ? membersOf(*response) : response.error());
+      timer_ = host_->loop().after(interval_, [this] { poll(); });
     });
   }
 
-  void take(sse::Result<Members> members) {
+  void updateMembers(sse::Result<Members> members) {
     if (!members) return reportProblem(members.error().text);
     problem_.clear();
     if (members_ && isUnchanged(*members)) return;
