@@ -1,12 +1,18 @@
 """What `respond` accepts. clients/test/respond_routes.test.mjs compares whole routes."""
 
 import asyncio
+import gc
 import json
+import queue
 import threading
+import time
+from http.server import BaseHTTPRequestHandler
 
+import anthropic
 import anyio
 import fastapi.sse
 import httpx
+import openai
 import pytest
 import sse_starlette
 from django.conf import settings
@@ -17,6 +23,13 @@ from starlette.responses import JSONResponse, StreamingResponse
 
 STREAM = "text/event-stream"
 EVENT = {"event": "a", "data": "b"}
+
+
+class EmptyModel(BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["content-length"]))
+        self.send_response_only(200)
+        self.end_headers()
 
 
 @pytest.fixture
@@ -48,10 +61,16 @@ def test_event_objects_are_events_and_other_objects_are_data(respond):
         ({"event": "a", "data": {"n": 1}}, ("a", '{"n":1}')),
         (sse_starlette.ServerSentEvent("b", event="a"), ("a", "b")),
         (fastapi.sse.ServerSentEvent(data=["é", float("nan")], event="a"), ("a", '["\\u00e9", null]')),
-        ({"data": 1}, ("message", '{"data":1}')),
+        ({"data": 1, "n": 1}, ("message", '{"data":1,"n":1}')),
         ({**EVENT, "n": 1}, ("message", '{"event":"a","data":"b","n":1}')),
     ]
     assert respond([chunk for chunk, _ in cases]).events == [event for _, event in cases]
+
+
+def test_a_dict_that_sse_starlette_would_send_as_an_event_warns_once(respond):
+    with pytest.warns(UserWarning, match="EventSourceResponse instead of its generator") as warnings:
+        assert respond([{"data": "a"}] * 2).events == [("message", '{"data":"a"}')] * 2
+    assert len(warnings) == 1
 
 
 def test_write_keeps_its_encoding(client, channel):
@@ -63,7 +82,7 @@ def test_write_keeps_its_encoding(client, channel):
     ("source", "cause"),
     [
         ([], "is_disconnected"),
-        ([": ping\n\n"], "is_disconnected"),
+        ([": ping\n\n"], "caught an error"),
         (["secret"], "EventSourceResponse"),
         (["secret", EVENT], "EventSourceResponse"),
         ([EVENT, "secret"], "EventSourceResponse"),
@@ -157,6 +176,38 @@ def test_a_response_that_is_no_event_stream_is_rejected(respond):
         respond(httpx.Response(200, html="<h1>"))
 
 
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+def test_the_error_for_an_object_of_a_model_sdk_has_the_right_advice(respond, node):
+    options, request = {"base_url": node.url, "api_key": "unused"}, {"model": "mock", "messages": []}
+    with pytest.raises(TypeError, match="`async with` inside an async generator"):
+        respond(anthropic.AsyncAnthropic(**options).messages.stream(**request, max_tokens=1))
+    gc.collect()  # the unsent request warns when it is collected
+    node.RequestHandlerClass = EmptyModel
+    raw = openai.OpenAI(**options).chat.completions.with_raw_response.create(**request, stream=True)
+    with pytest.raises(TypeError, match=r"parse\(\)"):
+        respond(raw)
+    with raw.parse() as stream, pytest.raises(TypeError, match="model's async client"):
+        respond(stream)
+
+
+@pytest.mark.parametrize("wrap", [lambda chunks: chunks, StreamingResponse, sse_starlette.EventSourceResponse])
+@pytest.mark.parametrize(("checks", "outcome"), [(True, "lost"), (False, "done")])
+def test_a_generator_that_has_seen_its_request_disconnect_ends_as_lost(respond, wrap, checks, outcome):
+    async def receive():
+        return {"type": "http.disconnect"}
+
+    request = fastapi.Request({"type": "http"}, receive)
+
+    async def source():
+        yield b"data: a\n\n"
+        if not (checks and await request.is_disconnected()):
+            yield b"data: b\n\n"
+
+    reply = respond(wrap(source()))
+    assert (reply.events[0], reply.end.ended) == (("message", "a"), outcome)
+    assert ["is_disconnected()" in str(error) for error in reply.errors] == [True] * checks
+
+
 def test_a_blocking_django_generator_runs_in_one_other_thread(respond):
     response = StreamingHttpResponse((f"data: {threading.get_ident()}\n\n" for _ in range(5)), content_type=STREAM)
     response.set_cookie("chat", "7")
@@ -184,6 +235,43 @@ def test_a_stop_closes_the_generator_of_a_response(respond, wrap):
 
     reply = respond(wrap(source()), stops=True)
     assert (reply.end.ended, reply.errors, closed) == ("stopped", [], [True])
+
+
+@pytest.mark.parametrize(
+    "wrap", [StreamingResponse, sse_starlette.EventSourceResponse, fastapi.sse.EventSourceResponse]
+)
+def test_a_stop_closes_a_blocking_generator_in_another_thread(respond, wrap):
+    threads = []
+
+    def source():
+        try:
+            while True:
+                time.sleep(0.2)
+                yield b"data: a\n\n"
+        finally:
+            threads.append(threading.current_thread())
+
+    chunks = source()  # this reference keeps the garbage collector from closing it
+    reply = respond(wrap(chunks), stops=True)
+    assert (reply.end.ended, reply.errors, len(threads)) == ("stopped", [], 1)
+    assert threads != [threading.current_thread()]
+
+
+def test_only_a_stop_calls_the_close_handler_of_sse_starlette(respond):
+    messages, wakeups, failure = [], queue.Queue(), KeyError()
+
+    async def on_close(message):
+        messages.append(message)
+        wakeups.put(EVENT)
+        raise failure
+
+    def blocked():
+        yield wakeups.get(timeout=10)
+
+    respond(sse_starlette.EventSourceResponse([EVENT], client_close_handler_callable=on_close))
+    assert not messages
+    reply = respond(sse_starlette.EventSourceResponse(blocked(), client_close_handler_callable=on_close), stops=True)
+    assert (messages, wakeups.empty(), reply.errors) == ([{"type": "http.disconnect"}], True, [failure])
 
 
 @pytest.mark.parametrize("outcome", ["done", "lost"])

@@ -19,10 +19,7 @@ Source = AsyncIterable[object] | Sequence[object]
 async def write_run(
     writer: Writer, source: Source, pool: Pool[httpcore.AsyncHTTPConnection], on_open: Callable[[], None] = lambda: None
 ) -> Written:
-    if not isinstance(source, AsyncIterable | Sequence):
-        advice = "call it, and pass its result" if callable(source) else "use Client for a blocking source"
-        advice = "await it, and pass its result" if inspect.isawaitable(source) else advice
-        raise TypeError(f"source: expected an async iterable or a list, got {type(source).__name__}; {advice}")
+    check_source(source, "use Client for a blocking source")
     sending = asyncio.create_task(AsyncDriver(pool).run(writer.send()))
     reading = asyncio.create_task(_copy(source, writer, AsyncDriver(pool), on_open))
     try:
@@ -43,6 +40,19 @@ async def write_run(
         # too, so the wait above may have ended before the sender could do so.
         _cancel_later(sending)
         await asyncio.gather(reading, return_exceptions=True)
+
+
+def check_source(source: object, blocking_advice: str) -> None:
+    """Raises a `TypeError` with a remedy unless `source` is a `Source`."""
+    if isinstance(source, AsyncIterable | Sequence):
+        return
+    if inspect.isawaitable(source):
+        advice = "await it, and pass its result"
+    elif hasattr(source, "__aenter__"):
+        advice = "use it with `async with` inside an async generator, and pass that generator"
+    else:
+        advice = "call it, and pass its result" if callable(source) else blocking_advice
+    raise TypeError(f"source: expected an async iterable or a list, got {type(source).__name__}; {advice}")
 
 
 def _cancel_later(task: asyncio.Task[Written]) -> None:

@@ -1,5 +1,7 @@
 import codecs
 import re
+import sys
+import warnings
 
 from ._encoding import ChunkEncoder, JsonEncoder
 from ._frameworks import encode_event_object
@@ -18,7 +20,12 @@ _FIELD_OR_BLANK = re.compile(r"\s*($|(data|event|id|retry)?:)")
 _TOO_LARGE = f"source: expected events of at most {MAX_JOINED_BYTES >> 20} MiB; send a URL instead of the content"
 _EMPTY = (
     "the source has ended without an event; if it stops when its request disconnects, as with is_disconnected(), "
-    "remove that check, because the request ends as soon as respond returns"
+    "remove that check, because the request ends as soon as respond returns; otherwise, the route or its framework "
+    "may have caught an error"
+)
+_DICT_AS_DATA = (
+    'respond: a dict with "data" but no "event" is sent whole as JSON, unlike in sse-starlette; '
+    "pass sse-starlette's EventSourceResponse instead of its generator"
 )
 _NOT_AN_EVENT = (
     'source: expected Server-Sent Events such as "data: Hello\\n\\n", got other text; '
@@ -43,6 +50,7 @@ class RouteEncoder(ChunkEncoder):
         self._pending_length = 0
         self._has_event = False
         self._has_event_object = False
+        self._has_warned = False
         self._stray_text = ""  # the beginning of the first block that is not SSE
 
     def encode(self, chunk: object) -> bytes:
@@ -76,9 +84,13 @@ class RouteEncoder(ChunkEncoder):
     def _convert(self, chunk: object) -> object:
         """Encodes an object that describes an event instead of being its data. Other chunks are unchanged."""
         block = encode_event_object(chunk)
-        if isinstance(chunk, dict) and isinstance(chunk.get("event"), str) and {"data"} <= chunk.keys() <= _FIELDS:
-            data = chunk["data"]
-            block = block_of(chunk["event"], data if isinstance(data, str) else self._json.encode(data).decode())
+        if isinstance(chunk, dict) and {"data"} <= chunk.keys() <= _FIELDS:
+            name, data = chunk.get("event"), chunk["data"]
+            if isinstance(name, str):
+                block = block_of(name, data if isinstance(data, str) else self._json.encode(data).decode())
+            elif name is None and "sse_starlette" in sys.modules and not self._has_warned:
+                self._has_warned = True
+                warnings.warn(_DICT_AS_DATA, stacklevel=1)  # the application's line is not on this task's stack
         if block is None:
             return chunk
         if text := "".join(self._pending).strip():

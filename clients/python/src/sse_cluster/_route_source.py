@@ -3,8 +3,8 @@ import re
 from collections.abc import Awaitable, Callable
 from typing import Any, Protocol
 
-from ._async_write import Source, close_source
-from ._frameworks import body_of
+from ._async_write import Source, check_source, close_source
+from ._frameworks import body_of, guard_against_disconnect
 from ._source_errors import InvalidSource
 
 # These headers describe the source's body or connection, and would be wrong for the reply.
@@ -48,7 +48,8 @@ class RouteSource:
             if self.status >= 300 or (self._is_fetched and media_type != "text/event-stream"):
                 found = f"status {self.status} and {media_type}"
                 raise InvalidSource(f"source: expected a response with status 200 and text/event-stream, got {found}")
-        return chunks
+        check_source(chunks, "use the model's async client, or pass a StreamingResponse of a blocking generator")
+        return guard_against_disconnect(chunks, self._source)
 
     def reply_headers(self) -> dict[str, str]:
         """The headers that the route has set. Those of a model's response can name the provider account."""
