@@ -55,7 +55,7 @@ scenario(
       for (yield 'data: '; ;) yield 'x'.repeat(1 << 20);
     }
     for (const [source, message] of [
-      [[], /without an event.*disconnects/],
+      [[], /without an event.*disconnects.*caught an error/],
       [[': ping\n\n'], /without an event/],
       [['secret'], /got other text$/],
       [['secret', event], /got other text$/],

@@ -14,7 +14,8 @@ const kDataLine = /(^|[\r\n])data([:\r\n]|$)/;
 const kFieldOrBlank = /^\s*($|(data|event|id|retry)?:)/;
 const kEmptyMessage =
   'the source has ended without an event; if it stops when its request disconnects or is aborted, remove that check, ' +
-  'because the request ends as soon as respond returns';
+  'because the request ends as soon as respond returns; otherwise, the route or its framework may have caught an ' +
+  "error, as Hono's streamSSE does";
 
 const encoder = new TextEncoder();
 
