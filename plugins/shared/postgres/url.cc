@@ -85,6 +85,9 @@ Error describeUnparsable(const std::string& text) {
   }
   if (text.find(';') != kNone && containsPassword(text))
     return refusal(expected + ", got a .NET or ODBC connection string");
+  if (text.find("://") == kNone && text.find_first_of(":@/") < text.find_first_of("= ")) {
+    return refusal(expected + ", got a URL without a scheme; add postgresql:// at the start");
+  }
   return refusal(expected + std::string(kEscapes));
 }
 

@@ -28,6 +28,8 @@ TEST_CASE("a rejection names the invalid part, and never the password") {
       {"postgresql://u:1/?hunter2@db/shop", "one of the parameters"},
       {"postgresql://db/shop?password=x&hunter2", "one of the parameters"},
       {"postgresql://u:%hunter2@db/shop", "%25"},
+      {"u:hunter2@db/shop", "add postgresql://"},
+      {"u:hunter2@db:5432/shop?sslmode=require", "add postgresql://"},
       {"password=x hunter2", "key=value"},
       {"host=db;database=shop;password=hunter2", "value of host"},
       {"host=/run/postgresql;password=hunter2", "value of host"},
