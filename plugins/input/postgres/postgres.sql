@@ -10,6 +10,8 @@ DECLARE
   relations_before oid[] = ARRAY(SELECT oid FROM pg_class WHERE relnamespace = home);
   adds_remove boolean = NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = home AND proname = 'sse_remove');
   allows_publication CONSTANT boolean = true;  -- if a publication covers the tables, this file only warns
+  app_role CONSTANT name = NULL;               -- only `sse-cluster sql --app-role` knows the application's role
+  other_owner text;
   inherited record;
   role_name text;
 BEGIN
@@ -18,6 +20,12 @@ BEGIN
   END IF;
   -- The functions capture this search_path. "$user" would resolve to a different schema for each caller.
   PERFORM set_config('search_path', home::regnamespace || ', pg_temp', true);
+  other_owner = (SELECT relowner::regrole::text FROM pg_class
+                 WHERE oid = to_regclass('sse_offset') AND NOT has_any_column_privilege(oid, 'INSERT'));
+  IF other_owner IS NOT NULL THEN
+    RAISE insufficient_privilege USING MESSAGE = 'permission denied for table sse_offset',
+      HINT = format('The tables of sse-cluster belong to the role %s. Run this SQL as that role.', other_owner);
+  END IF;
 
   -- Events waiting to be published. The node deletes each row after processing it.
   CREATE TABLE IF NOT EXISTS sse_events (
@@ -171,26 +179,44 @@ BEGIN
     IF finding.publications IS NOT NULL THEN
       problem = format('the publication %s covers the tables of sse-cluster, so it replicates every event, and a '
                        'subscriber that lacks these tables stops replicating altogether', finding.publications);
-      remedy = 'Limit the publication to your own tables, or use another database. Otherwise, run this SQL on each '
-        'subscriber that lacks the tables, and empty them there: TRUNCATE ' || finding.tables;
+      remedy = 'run this SQL on each subscriber that lacks the tables, and empty them there: TRUNCATE '
+        || finding.tables;
       IF finding.has_new_table AND NOT allows_publication THEN
-        RAISE '%', problem USING HINT = remedy,
-          DETAIL = 'Nothing was changed. Once the subscribers are prepared, add --allow-publication.';
+        RAISE '%', problem USING
+          DETAIL = 'Nothing was changed. Once the subscribers are prepared, add --allow-publication.',
+          HINT = 'Use another database, or drop the publication and recreate it FOR TABLE with your own tables, in '
+            'one transaction. Otherwise, ' || remedy;
       END IF;
-      RAISE WARNING '%', problem USING HINT = remedy;
+      RAISE WARNING '%', problem USING
+        DETAIL = 'The setup has already written rows, so existing subscribers need the tables even if you change the '
+          'publication now. To stop replicating events, also drop the publication and recreate it FOR TABLE with '
+          'your own tables, in one transaction.',
+        HINT = 'To keep replication working, ' || remedy;
     END IF;
 
     -- A role may be making backups if it can read all other tables, or if default privileges let it read new ones.
     FOR finding IN
-      SELECT quote_ident(rolname) AS name, has_schema_privilege(r.oid, home, 'USAGE') AS has_usage FROM pg_roles r
-      WHERE rolcanlogin AND EXISTS (SELECT FROM unnest(ours) t WHERE NOT has_table_privilege(r.oid, t, 'SELECT'))
+      SELECT quote_ident(rolname) AS name, has_schema_privilege(r.oid, home, 'USAGE') AS has_usage,
+        EXISTS (SELECT FROM unnest(ours) t WHERE NOT has_table_privilege(r.oid, t, 'SELECT')) AS lacks_grant,
+        NOT (rolsuper OR rolbypassrls) AND EXISTS (
+          SELECT FROM pg_class c WHERE c.oid = ANY (ours) AND relrowsecurity
+            AND (relforcerowsecurity OR NOT pg_has_role(r.oid, relowner, 'USAGE'))) AS has_row_security
+      FROM pg_roles r
+      WHERE rolcanlogin AND rolname IS DISTINCT FROM app_role
         AND ((theirs <> '{}'
               AND NOT EXISTS (SELECT FROM unnest(theirs) t WHERE NOT has_table_privilege(r.oid, t, 'SELECT')))
+          OR pg_has_role(r.oid, to_regrole('pg_read_all_data')::oid, 'USAGE')
           OR EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl)
                      WHERE defaclobjtype = 'r' AND privilege_type = 'SELECT'
                        AND (grantee = 0 OR pg_has_role(r.oid, grantee, 'USAGE'))))
       ORDER BY rolname
     LOOP
+      IF finding.has_row_security THEN
+        RAISE WARNING 'pg_dump fails for the role %, because the tables of sse-cluster have row-level security',
+          finding.name USING HINT = 'If this role makes backups, disable row-level security on these tables, or let a '
+            'superuser exempt the role from the policies of all tables: ALTER ROLE ' || finding.name || ' BYPASSRLS';
+      END IF;
+      CONTINUE WHEN NOT finding.lacks_grant;
       SELECT format('GRANT SELECT ON %s TO %s',
                     string_agg(format('%I.%I', current_schema(), relname), ', ' ORDER BY relname), finding.name)
       INTO remedy FROM pg_class WHERE oid = ANY (ours);

@@ -20,6 +20,33 @@ const errorOf = (promise) =>
     ({ message }) => message,
   );
 
+const recreatePublication =
+  'BEGIN; DROP PUBLICATION everything; CREATE PUBLICATION everything FOR TABLE orders; COMMIT';
+
+/** Returns a database that publishes all its tables, and a subscriber that has finished its initial copy. */
+async function replicatedDatabases(stage) {
+  const orders = 'CREATE TABLE orders (id int PRIMARY KEY)';
+  const source = await OwnedDatabase.create(server, orders);
+  const target = await OwnedDatabase.create(
+    await startServerWithRoles(stage, ['wal_retrieve_retry_interval=100ms']),
+    orders,
+  );
+  await source.sql('CREATE PUBLICATION everything FOR ALL TABLES', 'postgres');
+  await target.sql(
+    `CREATE SUBSCRIPTION ${source.name} CONNECTION '${source.url('postgres')}' PUBLICATION everything`,
+    'postgres',
+  );
+  await assertReplicates(source, target);
+  return { source, target };
+}
+
+async function assertReplicates(source, target) {
+  const id = await source.sql('INSERT INTO orders SELECT count(*) FROM orders RETURNING id');
+  const isCurrent = `SELECT EXISTS (SELECT FROM orders WHERE id = ${id}) AND bool_and(srsubstate IN ('s', 'r'))
+    FROM pg_subscription_rel`;
+  await until('all tables are replicated', async () => (await target.sql(isCurrent)) === 't', 60_000);
+}
+
 describe('the setup command', { concurrency: 2 }, () => {
   before(async () => {
     server = await startServerWithRoles(shared, ['wal_level=logical']);
@@ -121,18 +148,52 @@ describe('the setup command', { concurrency: 2 }, () => {
     });
   }
 
+  logTest('the setup names the role whose backups row-level security breaks', async (stage) => {
+    // The remedy changes the role in all databases of the server.
+    const database = await OwnedDatabase.create(await startServerWithRoles(stage), byDefault);
+    await database.sql(grantIn(await database.setUp()));
+    await database.sql('ALTER TABLE sse_events ENABLE ROW LEVEL SECURITY');
+    assert.equal((await database.tool('pg_dump', 'other')).code, 1);
+    const messages = await database.setUp();
+    assert.deepEqual(messages.match(/(?<=pg_dump fails for the role )\w+/g), ['other']);
+    await database.sql(messages.match(/ALTER ROLE .*/)[0], 'postgres');
+    assert.equal(await database.setUp(), '');
+    assert.equal((await database.tool('pg_dump', 'other')).code, 0);
+  });
+
+  logTest("the setup does not take the application's role for a backup role", async () => {
+    const database = await OwnedDatabase.create(server, 'CREATE TABLE orders (id int); GRANT ALL ON orders TO app');
+    assert.equal(await database.setUp(), '');
+  });
+
+  logTest('the setup names the owner of tables that another role has created', async () => {
+    const database = await OwnedDatabase.create(server);
+    await database.setUp(undefined, 'postgres');
+    for (const flags of [[], ['--log'], undefined]) {
+      await assert.rejects(database.setUp(flags), /permission denied[^]*belong to the role postgres/);
+    }
+  });
+
+  logTest('a publication that is recreated as the error advises no longer stops the setup', async (stage) => {
+    const { source, target } = await replicatedDatabases(stage);
+    assert.match(await errorOf(source.setUp()), /drop the publication and recreate it FOR TABLE/);
+    await source.sql(recreatePublication, 'postgres');
+    assert.equal(await source.setUp(), '');
+    await assertReplicates(source, target);
+  });
+
+  logTest("replication resumes after the remedy in a plain file's warning about a publication", async (stage) => {
+    const { source, target } = await replicatedDatabases(stage);
+    const warning = await source.setUp(['--log']);
+    assert.match(warning, /subscribers need the tables even if you change the publication/);
+    await source.sql(recreatePublication, 'postgres');
+    await target.setUp(['--log']);
+    await target.sql(warning.match(/TRUNCATE .*/)[0]);
+    await assertReplicates(source, target);
+  });
+
   logTest('a publication of all tables stops the setup, and replication survives the remedy', async (stage) => {
-    const orders = 'CREATE TABLE orders (id int PRIMARY KEY)';
-    const source = await OwnedDatabase.create(server, orders);
-    const target = await OwnedDatabase.create(
-      await startServerWithRoles(stage, ['wal_retrieve_retry_interval=100ms']),
-      orders,
-    );
-    await source.sql('CREATE PUBLICATION everything FOR ALL TABLES', 'postgres');
-    await target.sql(
-      `CREATE SUBSCRIPTION reports CONNECTION '${source.url('postgres')}' PUBLICATION everything`,
-      'postgres',
-    );
+    const { source, target } = await replicatedDatabases(stage);
     const error = await errorOf(source.setUp());
     assert.match(error, /publication everything covers[^]*--allow-publication/);
     assert.equal(await source.sql(ourTables), '');
@@ -141,10 +202,8 @@ describe('the setup command', { concurrency: 2 }, () => {
     await target.sql(error.match(/TRUNCATE .*/)[0]);
     assert.match(await source.setUp(['--all', '--allow-publication']), /WARNING: +the publication everything/);
     await source.setUp(); // an upgrade adds no table, so it needs no confirmation
-    await target.sql('ALTER SUBSCRIPTION reports REFRESH PUBLICATION', 'postgres');
-    await source.sql('INSERT INTO orders VALUES (1)');
-    const isCurrent = "SELECT EXISTS (TABLE orders) AND bool_and(srsubstate IN ('s', 'r')) FROM pg_subscription_rel";
-    await until('all tables are replicated', async () => (await target.sql(isCurrent)) === 't', 60_000);
+    await target.sql(`ALTER SUBSCRIPTION ${source.name} REFRESH PUBLICATION`, 'postgres');
+    await assertReplicates(source, target);
   });
 
   logTest('the plain files only warn about a publication, and one of named tables is no obstacle', async () => {
