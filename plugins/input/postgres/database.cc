@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "input/postgres/setup_checks.h"
+#include "shared/postgres/setup_command.h"
 
 namespace sse::postgres {
 namespace {
@@ -27,7 +28,9 @@ Database::Database(Host& host, std::function<Url()> read_url)
       state_(host.bus().subscribe<NodeStateChanged>([this](const NodeStateChanged& message) {
         if (message.state == NodeStateChanged::State::Ready) connect();
         if (message.state == NodeStateChanged::State::Draining) reader_.leave();
-      })) {}
+      })) {
+  host.bus().publish(InputStarted{});
+}
 
 void Database::end() {
   reader_.leave();

@@ -24,18 +24,21 @@ Inspector::Inspector(Host& host)
 
 void Inspector::report(const Rows& found) {
   checkHolder(found);
+  const auto role = found.text(0, "node_role");
   warn(found.isTrue(0, "old"), "postgres-old-tables",
        "the tables were created by an earlier release; run the new postgres.sql, which `sse-cluster sql` prints, in "
        "this database (nodes can keep running), so that sse_publish stays fast under an old snapshot, and works in "
        "prepared transactions and from its owner's schema");
-  warn(found.has(0, "policies"), "postgres-row-security",
+  warn(found.isTrue(0, "hides_rows"), "postgres-row-security",
        "row-level security may hide rows of the outbox from this node, and hidden rows are not published; exempt the "
-       "node's role from any restrictive policy, and give it access to all rows: " +
-           found.text(0, "policies"));
+       "node's role from any restrictive policy, and run the output of " +
+           setupCommand(SetupPart::Outbox, role, found.text(0, "schema")));
   warn(found.has(0, "skipped_schema"), "postgres-outbox-fallback",
        "the schema in postgres.url has no outbox that this role may use, so the node reads the one in public; if that "
        "is not intended, run the output of " +
-           setupCommand(SetupPart::Outbox, found.text(0, "node_role"), found.text(0, "skipped_schema")));
+           setupCommand(SetupPart::Outbox, role, found.text(0, "skipped_schema")) +
+           "; the node then stops reading public.sse_events, so the application must call " +
+           found.text(0, "quoted_url_schema") + ".sse_publish from then on");
   warn(found.has(0, "roles"), "postgres-open",
        "these roles can publish on every channel, or read or change events: " + found.text(0, "roles") +
            "; unless they need that, run: " + found.text(0, "revoke"));

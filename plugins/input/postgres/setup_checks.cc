@@ -33,15 +33,15 @@ Result<void> checkSetup(const Rows& found) {
   if (!found.has(0, "actual")) {
     return invalid(
         "the table sse_events does not exist in a schema that this role uses; name its schema in postgres.url, or "
-        "run postgres.sql with its grants, which " +
-        command + " prints");
+        "run postgres.sql with its grants, which is the output of " +
+        command);
   }
   if (found.isTrue(0, "is_foreign")) {
     return invalid("the schema " + found.text(0, "expected") +
                    " has no outbox that this role may use, and the one in " + found.text(0, "actual") +
                    " belongs to the event log of another cluster; correct the schema in "
                    "postgres.url, or run the output of " +
-                   command);
+                   command + ", and let the application call " + found.text(0, "expected") + ".sse_publish");
   }
   if (found.has(0, "missing_grant")) {
     return invalid("permission denied for the outbox; as the owner of its tables, run: " +

@@ -48,9 +48,9 @@ constexpr std::string_view kInspect = R"(WITH tables AS (
 SELECT to_regclass('sse_asleep') IS NULL AS old, roles,
   'REVOKE ALL ON ' || (SELECT string_agg(relnamespace::regnamespace || '.' || relname, ', ' ORDER BY relname)
     FROM tables) || ' FROM ' || roles AS revoke,
-  (SELECT string_agg(format('CREATE POLICY %I ON %s.%I TO %I USING (true)', 'sse_node_' || current_user,
-    relnamespace::regnamespace, relname, current_user), '; ' ORDER BY relname) FROM hidden) AS policies,
-  current_user AS node_role,
+  EXISTS (SELECT FROM hidden) AS hides_rows,
+  current_user AS node_role, quote_ident(current_setting('sse.schema')) AS quoted_url_schema,
+  (SELECT nspname FROM tables JOIN pg_namespace n ON n.oid = relnamespace WHERE relname = 'sse_events') AS schema,
   (SELECT current_setting('sse.schema') FROM tables JOIN pg_namespace n ON n.oid = relnamespace
     WHERE relname = 'sse_events' AND current_setting('sse.schema') NOT IN ('', nspname)) AS skipped_schema,
   node, until, last < 0 AND abs(last + extract(epoch FROM clock_timestamp())) < 15 AS split

@@ -13,9 +13,11 @@ std::string shellArgument(const std::string& text) {
 }  // namespace
 
 std::string setupCommand(SetupPart part, const std::string& role, const std::string& schema) {
-  const std::string log_flag = part == SetupPart::Log ? " --log" : "";
   const auto schema_flag = schema.empty() ? "" : " --schema " + shellArgument(schema);
-  return "`sse-cluster sql" + log_flag + " --node-role " + shellArgument(role) + schema_flag + "`";
+  const auto flags = " --node-role " + shellArgument(role) + schema_flag;
+  if (part == SetupPart::Log) return "`sse-cluster sql --log" + flags + "`";
+  const std::string all_flag = part == SetupPart::All ? " --all" : "";
+  return "`sse-cluster sql" + all_flag + flags + " --app-role ROLE` (replace ROLE with the application's role)";
 }
 
 }  // namespace sse::postgres

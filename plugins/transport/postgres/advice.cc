@@ -18,18 +18,31 @@ std::string grantStatement(const std::string& role, const std::string& schema) {
 
 }  // namespace
 
-SqlError withAdvice(SqlError error, const std::string& role, const std::string& schema) {
+Advice::Advice(Bus& bus)
+    : input_started_(bus.subscribe<InputStarted>([this](const InputStarted&) { has_input_ = true; })) {}
+
+std::string Advice::setupStep(const std::string& role, const std::string& schema) const {
+  const auto part = has_input_ ? SetupPart::All : SetupPart::Log;
+  auto step = "run the output of " + setupCommand(part, role, schema) + " in this database";
+  // The input may have been reading the outbox in public so far.
+  if (has_input_ && !schema.empty())
+    step += " and let the application call " + quoteIdentifier(schema) + ".sse_publish";
+  return step;
+}
+
+SqlError Advice::addTo(SqlError error, const std::string& role, const std::string& schema) const {
   if (error.state == "42883" || error.state == "42P01" || error.state == "3F000") {
-    error.message += "; run the output of " + setupCommand(SetupPart::Log, role, schema) +
-                     " in this database, or add schema=NAME to postgres.url if the log is in another schema";
+    error.message +=
+        "; " + setupStep(role, schema) + ", or add schema=NAME to postgres.url if the log is in another schema";
   } else if (error.state == "42501" && error.message.find("plpgsql") != std::string::npos) {
     error.message += "; as a superuser, run GRANT USAGE ON LANGUAGE plpgsql TO " + quoteIdentifier(role);
   } else if (error.state == "42501") {
     // Only the SQL of 0.4.0 gets as far as violating a policy, and its sse_log_grant creates no policies.
     const bool needs_upgrade = error.message.find("violates row-level security") != std::string::npos;
-    error.message += "; as the owner of the tables, run ";
+    const bool may_affect_outbox = has_input_ && error.message.find("row-level security") != std::string::npos;
+    error.message += "; as the owner of the tables, ";
     error.message +=
-        needs_upgrade ? "the output of " + setupCommand(SetupPart::Log, role, schema) : grantStatement(role, schema);
+        needs_upgrade || may_affect_outbox ? setupStep(role, schema) : "run " + grantStatement(role, schema);
   } else if (error.state == "55P03") {
     error.message += "; look for a blocking session in pg_locks, or for a missing synchronous replica";
   } else if (error.state == "25006" || error.state == "0A000") {

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "transport/postgres/advice.h"
-
 namespace sse::postgres::transport {
 namespace {
 
@@ -22,6 +20,7 @@ Link::Link(Host& host, Duration timeout, Callbacks callbacks)
     : host_(host),
       timeout_(timeout),
       callbacks_(std::move(callbacks)),
+      advice_(host.bus()),
       connection_(host,
                   {[this](const std::string& why) { callbacks_.broken({"", url_.mask(why)}); }, callbacks_.notified},
                   timeout) {}
@@ -93,7 +92,7 @@ void Link::advance() {
     advance();
   };
   connection_.transact(std::exchange(queue_.front().request.statements, {}), on_rows, [this](const SqlError& error) {
-    onRejected(withAdvice(error, connection_.role(), url_.schema()));
+    onRejected(advice_.addTo(error, connection_.role(), url_.schema()));
   });
 }
 

@@ -9,6 +9,7 @@
 
 #include "shared/postgres/connection.h"
 #include "shared/postgres/url.h"
+#include "transport/postgres/advice.h"
 
 namespace sse::postgres::transport {
 
@@ -62,6 +63,7 @@ class Link {
   Host& host_;
   const Duration timeout_;
   const Callbacks callbacks_;
+  Advice advice_;
   Connection connection_;
   Url url_;
   std::string server_;

@@ -44,8 +44,9 @@ void OutboxMonitor::onResult(const Rows& rows) {
   if (std::exchange(is_reported_, is_unread) == is_unread) return;
   if (!is_unread) return warnings_.clear();
   const auto text = "events from sse_publish are waiting in " + rows.text(0, "schema") +
-                    ".sse_events, but no node reads that outbox; start the nodes with --input postgres, or see their "
-                    "warning postgres-away if they already have that option";
+                    ".sse_events, but no node reads that outbox; start the nodes with --input postgres; if they have "
+                    "that option, see their warning postgres-away, and without that warning, check whether their input "
+                    "is connected to another writable server, such as a former primary";
   host_.log().write(Level::Warning, kOutboxUnread, text);
   warnings_.tell(host_, {kOutboxUnread, text, ""});
 }

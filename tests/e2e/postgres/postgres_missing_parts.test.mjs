@@ -11,9 +11,9 @@ import { until } from '../../harness/wait.mjs';
 const shared = new Stage();
 let server;
 
-/** Returns the flags of the command in a warning, as a shell reads them. */
+/** Returns the flags of the command in a warning, as a shell reads them, for the application's role `app`. */
 function advisedFlags({ text }) {
-  const flags = text.match(/`sse-cluster sql (.*?)`/)[1];
+  const flags = text.match(/`sse-cluster sql (.*?)`/)[1].replace('--app-role ROLE', '--app-role app');
   return execFileSync('sh', ['-c', `printf '%s\\n' ${flags}`], { encoding: 'utf8' })
     .trimEnd()
     .split('\n');
@@ -43,7 +43,7 @@ describe('an incomplete setup', { concurrency: 4 }, () => {
     const node = await stage.node(database.config({ input: [] }));
     await database.sql("SELECT sse_publish('c', 'waited')", 'app');
     await until('the node logs the problem', () => node.log.includes('postgres-outbox-unread'), 60_000);
-    await warns(node, /postgres-outbox-unread/, /public\.sse_events.*--input postgres/);
+    await warns(node, /postgres-outbox-unread/, /public\.sse_events.*--input postgres.*another writable server/);
 
     await stage.node(database.config({ role: 'owner' }));
     await assertHistory(stage, node, ['waited']);
@@ -72,9 +72,11 @@ describe('an incomplete setup', { concurrency: 4 }, () => {
       const database = await databaseWith(flags);
       const node = await stage.node(database.config({ schema, transport: 'relay' }));
       assert.deepEqual(advisedFlags(await warns(node, /^postgres-/, problem)).sort(), [
+        '--app-role',
         '--node-role',
         '--schema',
         schema,
+        'app',
         'nodes',
       ]);
     });
@@ -101,19 +103,48 @@ describe('an incomplete setup', { concurrency: 4 }, () => {
   logTest('row-level security is reported by both plugins', async (stage) => {
     const database = await databaseWith();
     const node = await stage.node(database.config({ history: { max_events: 1 } }));
+    const logOnly = await stage.node(database.config({ input: [] }));
     await database.sql(enableRowSecurity);
-    await warns(node, /postgres-log-away/, /row-level security is enabled.*sse_log_grant/);
+    await warns(node, /postgres-log-away/, /row-level security is enabled.*sse-cluster sql --all/);
+    await warns(logOnly, /postgres-log-away/, /row-level security is enabled.*sse_log_grant/);
     await database.sql("SELECT sse_log_grant('nodes')");
     await isAvailable(node);
     for (const data of [1, 2, 3]) await send(node, data);
     await assertHistory(stage, node, [1, 2, 3]);
 
-    const { text } = await warns(node, /postgres-row-security/, /sse_events.*sse_offset.*sse_refused/);
-    await database.sql(text.match(/CREATE POLICY .*/)[0]);
+    await database.setUp(advisedFlags(await warns(node, /postgres-row-security/)));
     await database.sql("SELECT sse_publish('', 'rejected'), sse_publish('c', '4')", 'postgres');
     await stopsWarning(node, /postgres-row-security/);
     await assertHistory(stage, node, [1, 2, 3, 4]);
   });
+
+  logTest('the command for an empty database sets up the parts that the node uses', async (stage) => {
+    const database = await OwnedDatabase.create(server);
+    const [logOnly, node] = [{ input: [] }, {}].map((more) => stage.prepare(database.config(more)));
+    for (const each of [logOnly, node]) each.spawn();
+    const adviceOf = async (each) => {
+      await until('the node logs a command', () => /`sse-cluster sql .*`/.test(each.log), 60_000);
+      return advisedFlags({ text: each.log });
+    };
+    assert.deepEqual(await adviceOf(logOnly), ['--log', '--node-role', 'nodes']);
+    await database.setUp(await adviceOf(node));
+    await until('the node is ready', async () => node.findPort() && (await node.probe('/readyz')) === 200, 60_000);
+    await database.assertDelivers(stage, node);
+  });
+
+  for (const [transport, id] of [
+    ['postgres', /postgres-log-away/],
+    ['relay', /postgres-row-security/],
+  ]) {
+    logTest(`the command in ${id.source} lets the application publish under row-level security`, async (stage) => {
+      const database = await databaseWith();
+      const node = await stage.node(database.config({ transport }));
+      await database.sql(enableRowSecurity);
+      await database.setUp(advisedFlags(await warns(node, id, /row-level security/)));
+      await stopsWarning(node, id);
+      await database.assertDelivers(stage, node);
+    });
+  }
 
   logTest('the setup creates the policies that row-level security requires', async (stage) => {
     const database = await databaseWith();
@@ -136,7 +167,7 @@ describe('an incomplete setup', { concurrency: 4 }, () => {
       await database.setUp(['--log', '--schema', 'nodes', '--node-role', 'nodes']);
       const node = await stage.node(database.config({ schema }));
       const warning = await warns(node, /postgres-away/, /another cluster/);
-      await database.setUp([...advisedFlags(warning), '--app-role', 'app']);
+      await database.setUp(advisedFlags(warning));
       await database.assertDelivers(stage, node, 'nodes');
       await stopsWarning(node, /postgres-away/);
 
@@ -158,7 +189,8 @@ describe('an incomplete setup', { concurrency: 4 }, () => {
     const database = await databaseWith(roleFlags);
     const node = await stage.node(database.config({ schema: 'prisma', transport: 'relay' }));
     await database.assertDelivers(stage, node);
-    await database.setUp([...advisedFlags(await warns(node, /postgres-outbox-fallback/)), '--app-role', 'app']);
+    const warning = await warns(node, /postgres-outbox-fallback/, /the application must call prisma\.sse_publish/);
+    await database.setUp(advisedFlags(warning));
     await stopsWarning(node, /postgres-outbox-fallback/);
     await database.assertDelivers(stage, node, 'prisma');
   });

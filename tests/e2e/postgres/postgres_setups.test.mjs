@@ -6,6 +6,7 @@ import { range } from '../../harness/disk.mjs';
 import { call } from '../../harness/http.mjs';
 import { freePort } from '../../harness/node.mjs';
 import { Postgres, readerOf, reading, schema, sleeps, withReader } from '../../harness/postgres.mjs';
+import { run } from '../../harness/process.mjs';
 import { lastBeforeValues, released } from '../../harness/released.mjs';
 import { Stage, linked, scenario } from '../../harness/stage.mjs';
 import { stopsWarning, warns } from '../../harness/warnings.mjs';
@@ -212,8 +213,8 @@ describe('input/postgres', { concurrency: 4 }, () => {
       await publish('hidden');
       await publish('shown');
       assert.deepEqual(await reader.take(1), ['shown']);
-      const [policy] = (await warns(node, /postgres-row-security/)).text.match(/CREATE POLICY.*/);
-      await database.query(policy);
+      await warns(node, /postgres-row-security/, /sse-cluster sql --node-role nodes --schema public/);
+      await database.query((await run(['sql', '--node-role', 'nodes', '--schema', 'public'])).stdout);
       assert.deepEqual(await reader.take(1, 20000), ['hidden']);
       await stopsWarning(node, /postgres-row-security/);
     },
