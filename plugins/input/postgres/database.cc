@@ -23,6 +23,7 @@ Database::Database(Host& host, std::function<Url()> read_url)
       connected_(host.metrics().gauge("sse_postgres_connected", "1 while the node is connected to the database")),
       connection_(host, {[this](const std::string& why) { failed(url_.mask(why)); },
                          [this] { probe_.active() ? probe_.notified() : reader_.wake(); }}),
+      failover_(host, connection_),
       probe_(host, [this](bool arrived) { arrived ? listen() : poll(ListenProbe::kNotArriving); }),
       reader_(host, connection_, statements_),
       state_(host.bus().subscribe<NodeStateChanged>([this](const NodeStateChanged& message) {
@@ -33,6 +34,7 @@ Database::Database(Host& host, std::function<Url()> read_url)
 }
 
 void Database::end() {
+  failover_.stop();
   reader_.leave();
   connection_.finish(kLastWords);
   warnings_.clear();
@@ -49,6 +51,7 @@ void Database::followUrl() {
 
 void Database::disconnect() {
   timer_.cancel();
+  failover_.stop();
   probe_.cancel();
   reader_.interrupt();
   connected_.set(0);
@@ -68,6 +71,7 @@ void Database::greet(const Rows& setup) {
 }
 
 void Database::greeted(const Rows& rows) {
+  failover_.start(rows.text(0, "server"));
   if (rows.isTrue(0, "prepares")) return poll("prepared transactions are enabled, and they cannot use NOTIFY");
   rows.text(0, "process") == connection_.process() ? listen() : probe_.start(connection_.server(), "sse_events");
 }

@@ -3,6 +3,7 @@
 #include <functional>
 #include <string>
 
+#include "input/postgres/failover_detector.h"
 #include "input/postgres/reader.h"
 #include "input/postgres/statements.h"
 #include "shared/postgres/connection.h"
@@ -42,6 +43,7 @@ class Database {
   Statements statements_;
   Gauge& connected_;
   Connection connection_;
+  FailoverDetector failover_;
   ListenProbe probe_;
   Reader reader_;
   std::string problem_;  ///< the last error that was logged

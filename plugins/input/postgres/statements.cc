@@ -22,7 +22,7 @@ constexpr std::string_view kOneSnapshot = "REPEATABLE READ";
 
 constexpr std::string_view kGreet = R"(LISTEN sse_events;
 SELECT pg_backend_pid() AS process, current_setting('max_prepared_transactions') <> '0' AS prepares,
-  'sse_events'::regclass)";
+  {server} AS server, 'sse_events'::regclass)";
 
 /// A role is reported if anyone can assume it, or if default privileges granted it more than an application needs. A
 /// role that can also read the sequence makes backups, and needs SELECT for that.
@@ -238,7 +238,7 @@ std::string Statements::transaction(std::string_view isolation, const std::strin
 
 std::string Statements::describeSetup() const { return search_path_ + setupQuery(); }
 
-std::string Statements::greet() const { return search_path_ + std::string(kGreet); }
+std::string Statements::greet() const { return search_path_ + filled(kGreet, {{"server", kServerIdentity}}); }
 
 std::string Statements::inspect() const { return transaction(kCommitted, std::string(kInspect)); }
 

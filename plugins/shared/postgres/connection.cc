@@ -1,6 +1,8 @@
 #include "shared/postgres/connection.h"
 
+#include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <poll.h>
 #include <sstream>
 #include <string_view>
@@ -113,6 +115,14 @@ void Connection::open(const std::string& url, std::function<void()> opened) {
                 });
 }
 
+void Connection::openAnyOf(std::vector<std::string> hosts, std::function<void()> opened) {
+  close();
+  opening_ = std::make_unique<Opening>();
+  opening_->opened = std::move(opened);
+  opening_->hosts = std::move(hosts);
+  tryHost();
+}
+
 void Connection::tryHost() {
   const auto made = std::make_shared<std::shared_ptr<PGconn>>();
   host_.offload([made, url = opening_->hosts[opening_->current]] { *made = connectTo(url); },
@@ -144,6 +154,8 @@ void Connection::checkWritable() {
 void Connection::finishOpening() {
   const auto opening = std::exchange(opening_, nullptr);
   server_ = withAddressOf(connection_.get(), opening->hosts[opening->current]);
+  hosts_ = std::move(opening->hosts);
+  std::ranges::rotate(hosts_, hosts_.begin() + static_cast<std::ptrdiff_t>(opening->current));
   opening->opened();
 }
 
@@ -167,6 +179,7 @@ void Connection::transact(const std::vector<Statement>& statements, Done done, R
 void Connection::await(bool sent, Done done, Rejected rejected) {
   done_ = std::move(done);
   rejected_ = std::move(rejected);
+  sent_at_ = host_.loop().now();
   const bool pending = sent && watch();
   const auto timeout = responseTimeout();
   const std::string why = pending ? timeoutMessage(timeout) : PQerrorMessage(connection_.get());

@@ -54,6 +54,8 @@ class Connection {
   /// Tries the hosts of `url` in order, and keeps the first that accepts writes. If none does, the connection fails
   /// with the error of each host.
   void open(const std::string& url, std::function<void()> opened);
+  /// Like `open`, with the result of another connection's `hosts`.
+  void openAnyOf(std::vector<std::string> hosts, std::function<void()> opened);
   /// Runs the statements as one transaction and passes the rows of the last one to `done`, in text format.
   ///
   /// If the server rejects a statement, the transaction is rolled back, `rejected` is called, and the connection stays
@@ -72,6 +74,10 @@ class Connection {
   [[nodiscard]] bool idle() const { return connection_ && !done_; }
   /// Returns a connection string for just this server, so that further connections skip the other hosts. [open]
   [[nodiscard]] const std::string& server() const { return server_; }
+  /// Returns a connection string for each host of the URL, starting with the connected one. [open]
+  [[nodiscard]] const std::vector<std::string>& hosts() const { return hosts_; }
+  /// Returns true if a query is in progress that was sent at least `duration` ago.
+  [[nodiscard]] bool hasWaited(Duration duration) const { return done_ && host_.loop().now() >= sent_at_ + duration; }
   /// Returns the database role, which behind a pooler can differ from the user in the URL. [open]
   [[nodiscard]] const std::string& role() const { return role_; }
   /// Returns the backend's process ID as reported at login. A connection pooler reports a fake one. [open]
@@ -107,7 +113,9 @@ class Connection {
   std::shared_ptr<PGconn> connection_;
   std::unique_ptr<Opening> opening_;
   std::string server_;
+  std::vector<std::string> hosts_;
   std::string role_;
+  Clock::time_point sent_at_;
   Done done_;
   Rejected rejected_;
   Rows rows_;

@@ -33,10 +33,27 @@ async function startProxy(stage, target) {
 async function assertDelivers(stage, node, server, data) {
   await until('the transport is connected', () => node.metric('sse_log_up'), 60_000);
   await isAvailable(node);
+  await assertReads(stage, node, server, data);
+}
+
+async function assertReads(stage, node, server, data = 'hello') {
   const reader = await stage.subscribe(node, '/subscribe/c');
   await server.sql(`SELECT sse_publish('c', '${data}')`);
   await until(`"${data}" arrives`, () => reader.datas.includes(data), 60_000);
   reader.close();
+}
+
+/** Starts a node that has only the input, and waits until it reads the outbox. */
+async function startReader(stage, url) {
+  const node = await stage.node({ input: ['postgres'], postgres: { url } });
+  await readerOf([node]);
+  return node;
+}
+
+/** The second search for the primary shows that the first has ended. */
+function searchesTwice(proxy) {
+  const before = proxy.accepted;
+  return until('the input has searched twice', () => proxy.accepted >= before + 2, 60_000);
 }
 
 describe('primary', { concurrency: 3 }, () => {
@@ -91,6 +108,44 @@ describe('primary', { concurrency: 3 }, () => {
     writeFileSync(file, `[events]\nhost=127.0.0.1,127.0.0.1\nport=${pooler.port},${server.port}\ndbname=postgres\n`);
     const config = withInput(`service=events user=${user} connect_timeout=2`);
     await assertDelivers(stage, await stage.node(config, { env: { PGSERVICEFILE: file } }), server, 'hello');
+  });
+
+  logTest('the input leaves a PgBouncer that queues its query once another server is the primary', async (stage) => {
+    const first = await startPrimary(stage);
+    const second = await first.replica(stage);
+    const pooler = await PgBouncer.start(stage, first, { user });
+    const node = await startReader(stage, `${logUrl(pooler, second)}&connect_timeout=2`);
+    await second.promote();
+    await pooler.pause();
+    await until('the input disconnects', () => /postgres-away.*\n/.test(node.log), 60_000);
+    assert.match(node.log.match(/postgres-away.*/)[0], /another host in postgres.url is now the primary/);
+    await assertReads(stage, node, second);
+  });
+
+  logTest('the input waits for a slow query on its primary, even if an earlier host accepts writes', async (stage) => {
+    const server = await startPrimary(stage);
+    const other = await server.replica(stage);
+    const proxy = await startProxy(stage, server);
+    const node = await startReader(stage, `${logUrl(other, proxy)}&connect_timeout=25`);
+    await other.promote();
+    const session = await new Database(server.port, 'postgres').session(stage);
+    await session.query('BEGIN; LOCK sse_events');
+    await searchesTwice(proxy);
+    await session.query('COMMIT');
+    await assertReads(stage, node, server);
+    assert.doesNotMatch(node.log, /postgres-away/);
+  });
+
+  logTest('the input waits for a busy PgBouncer if the other host leads to the same server', async (stage) => {
+    const server = await startPrimary(stage);
+    const pooler = await PgBouncer.start(stage, server, { user });
+    const proxy = await startProxy(stage, server);
+    const node = await startReader(stage, `${logUrl(pooler, proxy)}&connect_timeout=2`);
+    await pooler.pause();
+    await searchesTwice(proxy);
+    await pooler.moveTo(server);
+    await assertReads(stage, node, server);
+    assert.doesNotMatch(node.log, /postgres-away/);
   });
 
   logTest('Pgpool-II sends none of the reads of a node to its replica', async (stage) => {
