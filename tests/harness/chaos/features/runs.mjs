@@ -155,7 +155,14 @@ function nodesBesideHungPeer({ transport, nodes, timeline }) {
   return hang && nodes.filter(({ name }) => name !== hang.node);
 }
 
-function play(world, history, kind) {
+/** Readers pile up during a long outage. A node whose `limits.channels` they exhaust drops events, with a gap. */
+function hasRoomForRun({ plan }, history) {
+  const readers = history.runs.filter(({ reader }) => !reader.outcome).length;
+  return readers < (plan.config?.limits?.channels ?? Infinity) / 2;
+}
+
+async function play(world, history, kind) {
+  if (!hasRoomForRun(world, history)) return;
   const number = history.runs.length;
   const run = {
     channel: `run/${number}`,
