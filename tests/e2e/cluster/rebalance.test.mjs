@@ -83,7 +83,6 @@ describe('rebalancing', { concurrency: true }, () => {
     async (stage) => {
       const [busy, idle] = await stage.pair(merge(roomy, groups));
       const open = (path, headers = eventSourceHeaders) => stage.subscribe(busy, path, { headers, raw: true });
-      await subscribers(stage, 300, '/subscribe/typing/1', busy);
       await publish(busy, '/publish/price/1', '1', text);
       const runHeaders = { ...text, 'idempotency-key': 'key' };
       const run = await call(busy, 'PUT', '/publish/run?end=pause&writer_timeout=5m', {
@@ -105,9 +104,11 @@ describe('rebalancing', { concurrency: true }, () => {
       const [ann] = await subscribers(stage, 1, '/channel/room/client/ann', busy, () => idle);
       const burst = Array.from({ length: 200 }, () => JSON.stringify({ channel: 'bursts', data: 1 })).join('\n');
       for (let i = 0; i < 3; i += 1) await call(busy, 'POST', '/publish', { headers: ndjson, body: burst });
-      await publish(busy, '/publish/news', 'one', text);
       const [generated] = (await busy.status()).channels.direct;
       await publish(busy, `/channel/direct/client/${generated}`, { data: 1 });
+      // The imbalance comes last, so that no stream is moved before it has its reason to stay.
+      await subscribers(stage, 300, '/subscribe/typing/1', busy);
+      await publish(busy, '/publish/news', 'one', text);
 
       await slowly('the others are moved', () => moved.every(({ ended }) => ended) && ann.connections === 2, 45_000);
       await pause(6000); // Each stream is examined every five seconds, and a leave is reported after five.
