@@ -64,7 +64,8 @@ scenario('a posted event that overtakes the beginning of its run is reported as 
   release();
   await isIn(c, 'run', 'growing');
   await stop(b, 'run', 'true');
-  assert.deepEqual(await eventsAt(stage, c), ['gap', '[done]']);
+  // The node notices it at the Begin. The End's count cannot show that no further event is missing.
+  assert.deepEqual(await eventsAt(stage, c), ['gap', 'gap', '[done]']);
   assert.deepEqual(await eventsAt(stage, a), ['early', '[done]']);
 });
 
