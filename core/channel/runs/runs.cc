@@ -320,11 +320,10 @@ void Runs::endEvicted(std::uint64_t position) {
 void Runs::endVanished(std::int64_t now_us) {
   const base::Lock lock(parts_.mutex);
   auto& retention = parts_.retention;
-  const auto& store = parts_.store;
   retention.vanished.visitNext([&](const std::string& channel,
                                    const VanishedRuns::Record& record) SSE_REQUIRES(parts_.mutex) {
     using Action = VanishedRuns::Action;
-    const StoredLog* log = store.find(channel);
+    const StoredLog* log = parts_.store.find(channel);
     const LocalRunState* state = log != nullptr ? log->growth.get() : nullptr;
     // Any accepted mark or deletion since the failover has decided what becomes of the channel.
     const auto lost_at = parts_.names.positionOf(record.last_activity);
