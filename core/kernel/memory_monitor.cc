@@ -7,6 +7,7 @@
 #include "memory/shares.h"
 #include "memory/system.h"
 #include "replica/ordered_log.h"
+#include "sse/cache_budget.h"
 
 namespace sse::kernel {
 namespace {
@@ -25,6 +26,9 @@ constexpr std::size_t kKeptFreePercent = 6;
 constexpr std::size_t kOtherThreads = 4;
 /// A transport with an event log fills its caches and buffers only after the start. SQLite's page cache has this size.
 constexpr std::size_t kStorageBytes = 16 << 20;
+/// A plugin's cache keeps filling while the node rejects streams, because rejected clients are authenticated too. Its
+/// share must therefore be well below the distance between the levels that reject streams and close them.
+constexpr std::size_t kCachePercent = 3;
 /// A closed stream's memory is free only when its connection has closed, too.
 constexpr Duration kShedInterval{500};
 constexpr Duration kWarnInterval{60'000};
@@ -78,6 +82,7 @@ void MemoryMonitor::tick() {
   if (is_exact && parts_.budget.pressure() == Pressure::MoveStreams) shedStreams();
   parts_.budget.noteStreams(parts_.count_streams());
   shareWithJournal(is_exact);
+  shareWithPlugins();
   report();
 }
 
@@ -125,6 +130,14 @@ void MemoryMonitor::shareWithJournal(bool is_exact) {
   limited.events_evicted.add(history.lost.by_memory - limited.events_evicted.value());
   limited.state_rejected.add(values.counts.short_of_memory - values_rejected_);
   values_rejected_ = values.counts.short_of_memory;
+}
+
+void MemoryMonitor::shareWithPlugins() {
+  const std::size_t bytes = percentOf(parts_.budget.limit(), kCachePercent);
+  // The first tick precedes the start of the plugins.
+  if (bytes == cache_budget_ || !parts_.bus.wanted(CacheBudgetChanged::kTopic)) return;
+  cache_budget_ = bytes;
+  parts_.bus.publish(CacheBudgetChanged{bytes});
 }
 
 /// Closes about as many streams as account for the usage above the threshold for new state.

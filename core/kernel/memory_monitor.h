@@ -7,6 +7,7 @@
 #include "memory/budget.h"
 #include "replica/replica.h"
 #include "setup/memory_settings.h"
+#include "sse/bus.h"
 #include "sse/log.h"
 #include "sse/loop.h"
 #include "sse/metrics.h"
@@ -14,8 +15,8 @@
 namespace sse::kernel {
 
 /// Samples the node's memory usage several times a second, and acts on it where no request is there to ask the Budget:
-/// it returns free memory to the operating system, sets the journal's shares, and reports the pressure. Owned by the
-/// node. [control]
+/// it returns free memory to the operating system, sets the shares of the journal and the plugins' caches, and reports
+/// the pressure. Owned by the node. [control]
 class MemoryMonitor {
  public:
   /// Dependencies, which must outlive this object.
@@ -23,6 +24,7 @@ class MemoryMonitor {
     memory::Budget& budget;
     replica::Replica& replica;
     Loop& control;
+    Bus& bus;
     Logger& log;
     Metrics& metrics;
     std::function<std::size_t()> count_streams;
@@ -40,6 +42,7 @@ class MemoryMonitor {
   /// Returns true if it has released the allocator's free memory, so that the usage is exact.
   bool releaseIfDue();
   void shareWithJournal(bool is_exact);
+  void shareWithPlugins();
   void shedStreams();
   void report();
 
@@ -54,6 +57,7 @@ class MemoryMonitor {
   std::size_t used_at_start_ = 0;
   std::size_t used_after_release_ = 0;
   std::size_t journal_bytes_ = 0;  ///< history, values and the state of runs, at the last tick
+  std::size_t cache_budget_ = 0;   ///< the last one that was published
   std::uint64_t values_rejected_ = 0;
   Clock::time_point release_at_;
   Clock::time_point shed_at_;

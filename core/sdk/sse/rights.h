@@ -116,6 +116,17 @@ struct Rights {
     return rights;
   }
 
+  /// Estimates the memory that the patterns use outside this object, for a cache with a limit in bytes.
+  [[nodiscard]] std::size_t heapBytes() const {
+    constexpr std::size_t kAllocationOverhead = 16;
+    std::size_t bytes = 0;
+    for (const auto* patterns : {&publish, &subscribe, &admin, &end}) {
+      bytes += patterns->capacity() * sizeof(std::string);
+      for (const auto& pattern : *patterns) bytes += pattern.size() + kAllocationOverhead;
+    }
+    return bytes;
+  }
+
   /// Whether each of `channels` matches a pattern of the action; no channels stand for all of them and need `*`.
   /// For Action::End the patterns of `publish` count, too.
   [[nodiscard]] bool allows(Action action, std::span<const std::string_view> channels,

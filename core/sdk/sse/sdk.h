@@ -6,6 +6,7 @@
 #include "sse/auth.h"
 #include "sse/base64.h"
 #include "sse/bus.h"
+#include "sse/cache_budget.h"
 #include "sse/certificate.h"
 #include "sse/channel_protocol.h"
 #include "sse/channel_set.h"

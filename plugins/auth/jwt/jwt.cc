@@ -4,6 +4,8 @@
 #include <map>
 #include <mutex>
 
+#include "sse/cache_budget.h"
+
 namespace sse::jwt {
 namespace {
 
@@ -91,6 +93,8 @@ Result<void> Jwt::start() {
   alive_ = std::make_shared<bool>(true);
   counters_ = std::make_unique<Counters>(host_->metrics());
   cache_ = std::make_unique<GrantCache>(read_.config.cache_entries, counters_->cache_entries);
+  cache_budget_ = host_->bus().subscribe<CacheBudgetChanged>(
+      [this](const CacheBudgetChanged& budget) { cache_->limitBytes(budget.bytes); });
   begin(std::move(read_));
   return {};
 }
@@ -183,6 +187,7 @@ void Jwt::settled(std::size_t issuer, bool changed) {
 void Jwt::stop() {
   if (!alive_) return;
   alive_.reset();
+  cache_budget_.cancel();
   bans_->stop();
   warnings_.clear();
   sources_.clear();

@@ -1,22 +1,18 @@
 #pragma once
 
-#include <algorithm>
-#include <array>
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <memory>
-#include <mutex>
 #include <shared_mutex>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "auth/jwt/bans.h"
 #include "auth/jwt/claims.h"
 #include "auth/jwt/config.h"
+#include "auth/jwt/grant_cache.h"
 #include "auth/jwt/judge.h"
 #include "auth/jwt/key_source.h"
 #include "sse/auth.h"
@@ -52,76 +48,6 @@ struct Counters {
   Counter& refused(const char* reason) {
     return metrics.counter("sse_jwt_refused_total", "JWTs rejected", {{"reason", reason}});
   }
-};
-
-/// Tokens whose signature was good, so that it is computed once per token. Bad ones are not kept: only holders of good
-/// tokens can push others out. Bounded; the least recently used goes first. Thread-safe: loops share it by parts, each
-/// with a lock of its own that is held for a look-up only. [any]
-class GrantCache {
- public:
-  GrantCache(std::size_t most, Gauge& entries) : most_per_part_((most + kParts - 1) / kParts), entries_(entries) {}
-
-  /// Nullptr where it is not known. What was remembered for another `epoch` is forgotten.
-  std::shared_ptr<const Grant> find(std::string_view token, std::uint64_t epoch) {
-    Part& part = partOf(token);
-    const std::lock_guard lock(part.mutex);
-    renew(part, epoch);
-    const auto found = part.known.find(token);
-    if (found == part.known.end() || part.epoch != epoch) return nullptr;
-    if (found->second != part.by_use.begin()) part.by_use.splice(part.by_use.begin(), part.by_use, found->second);
-    return found->second->grant;
-  }
-
-  void add(std::string_view token, std::uint64_t epoch, std::shared_ptr<const Grant> grant) {
-    if (most_per_part_ == 0) return;
-    Part& part = partOf(token);
-    const std::lock_guard lock(part.mutex);
-    renew(part, epoch);
-    if (part.epoch != epoch || part.known.contains(token)) return;
-    if (part.known.size() >= most_per_part_) {
-      part.known.erase(part.by_use.back().token);
-      part.by_use.pop_back();
-      entries_.add(-1);
-    }
-    part.by_use.push_front({std::string(token), std::move(grant)});
-    part.known[part.by_use.front().token] = part.by_use.begin();
-    entries_.add(1);
-  }
-
- private:
-  static constexpr std::size_t kParts = 16;
-
-  /// Of the last bytes alone: of a good token they are a signature's, as random as any hash.
-  struct TailHash {
-    std::size_t operator()(std::string_view token) const {
-      constexpr std::size_t kTail = 32;
-      return std::hash<std::string_view>()(token.substr(token.size() - std::min(token.size(), kTail)));
-    }
-  };
-  struct Entry {
-    std::string token;
-    std::shared_ptr<const Grant> grant;
-  };
-  struct alignas(64) Part {
-    std::mutex mutex;
-    std::uint64_t epoch = 0;
-    std::list<Entry> by_use;                                                           ///< newest first
-    std::unordered_map<std::string_view, std::list<Entry>::iterator, TailHash> known;  ///< keys are of `by_use`
-  };
-
-  Part& partOf(std::string_view token) { return parts_[TailHash()(token) >> 7U & (kParts - 1)]; }
-
-  void renew(Part& part, std::uint64_t epoch) {
-    if (part.epoch >= epoch) return;
-    entries_.add(-static_cast<std::int64_t>(part.known.size()));
-    part.known.clear();
-    part.by_use.clear();
-    part.epoch = epoch;
-  }
-
-  const std::size_t most_per_part_;
-  Gauge& entries_;
-  std::array<Part, kParts> parts_;
 };
 
 /// The auth plugin. Owned by the kernel, lives on the control thread but for `check`, which loops call: it reads the
@@ -200,6 +126,7 @@ class Jwt final : public Auth {
   mutable std::shared_mutex mutex_;  ///< of `state_`: held for copying a pointer
   std::shared_ptr<const State> state_;
   std::unique_ptr<GrantCache> cache_;
+  Registration cache_budget_;
   std::unique_ptr<Counters> counters_;
   std::unique_ptr<Bans> bans_;
   std::shared_ptr<bool> alive_;

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -39,15 +40,20 @@ class AnswerCache {
     Part& part = parts_[partOf(key)];
     const std::unique_lock lock(part.mutex);
     if (part.closed) return;
-    const auto before = static_cast<std::int64_t>(part.known.size());
-    auto& entry = part.known[key];
-    if (entry.answer) part.ends.erase(entry.end);
-    entry = {std::move(answer), part.ends.emplace(until, key)};
-    if (part.known.size() > most_per_part_) {
-      part.known.erase(part.ends.begin()->second);
-      part.ends.erase(part.ends.begin());
+    if (const auto found = part.known.find(key); found != part.known.end()) erase(part, found->second.end);
+    part.bytes += bytesOf(*answer);
+    part.known[key] = {std::move(answer), part.ends.emplace(until, key)};
+    entries_.add(1);
+    evictExcess(part);
+  }
+
+  /// Evicts what exceeds `bytes`. Each part keeps one entry, however large that is.
+  void limitBytes(std::size_t bytes) {
+    for (auto& part : parts_) {
+      const std::unique_lock lock(part.mutex);
+      part.max_bytes = bytes / kParts;
+      evictExcess(part);
     }
-    entries_.add(static_cast<std::int64_t>(part.known.size()) - before);
   }
 
   /// Forgets everything, and remembers nothing from now on.
@@ -73,10 +79,32 @@ class AnswerCache {
     mutable std::shared_mutex mutex;
     Ends ends;
     std::unordered_map<Key, Entry, KeyHash> known;
+    std::size_t bytes = 0;
+    std::size_t max_bytes = SIZE_MAX;
     bool closed = false;
   };
 
   static std::size_t partOf(const Key& key) { return key.back() & (kParts - 1); }
+
+  /// Estimates the memory of an entry.
+  static std::size_t bytesOf(const Answer& answer) {
+    constexpr std::size_t kOverhead = 256;  // the nodes of both maps, and the allocator's headers
+    return kOverhead + sizeof(Answer) + answer.identity.size() + answer.reason.size() + answer.rights.heapBytes();
+  }
+
+  void erase(Part& part, Ends::iterator end) {
+    const auto found = part.known.find(end->second);
+    part.bytes -= bytesOf(*found->second.answer);
+    part.known.erase(found);
+    part.ends.erase(end);
+    entries_.add(-1);
+  }
+
+  void evictExcess(Part& part) {
+    while (part.known.size() > 1 && (part.known.size() > most_per_part_ || part.bytes > part.max_bytes)) {
+      erase(part, part.ends.begin());
+    }
+  }
 
   const std::size_t most_per_part_;
   Gauge& entries_;

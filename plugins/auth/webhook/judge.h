@@ -98,6 +98,11 @@ class Judge {
   std::optional<Decision> recall(const Question& question);
   /// Remembers what the endpoint said, for as long as it allows.
   void remember(const Question& question, const std::shared_ptr<const Answer>& answer);
+  /// Limits the memory of each of the two caches.
+  void limitCaches(std::size_t bytes) {
+    allowed_.limitBytes(bytes);
+    refused_.limitBytes(bytes);
+  }
   /// Forgets all answers for good: another configuration counts now.
   void retire() {
     allowed_.close();

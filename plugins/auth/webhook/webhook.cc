@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <limits>
 #include <mutex>
+
+#include "sse/cache_budget.h"
+
 namespace sse::webhook {
 namespace {
 
@@ -26,6 +29,10 @@ Result<void> Webhook::start() {
     const std::unique_lock lock(mutex_);
     alive_ = std::make_shared<bool>(true);
   }
+  on_cache_budget_ = host_->bus().subscribe<CacheBudgetChanged>([this](const CacheBudgetChanged& budget) {
+    cache_bytes_ = budget.bytes;
+    if (const auto current = judge()) current->limitCaches(cache_bytes_);
+  });
   const auto config = std::exchange(configured_, nullptr);
   return begin(std::move(*config));
 }
@@ -47,6 +54,7 @@ Result<void> Webhook::begin(Config config) {
   if (!client.ok()) return client.error();
   warn(config);
   auto next = std::make_shared<Judge>(std::move(config), *counters_);
+  next->limitCaches(cache_bytes_);
   auto before = std::exchange(inquiries_, std::make_unique<Inquiries>(*host_, std::move(*client), next, *counters_,
                                                                       [this](const Error* problem) { told(problem); }));
   std::shared_ptr<Judge> last;
@@ -86,6 +94,7 @@ void Webhook::stop() {
     const std::unique_lock lock(mutex_);
     alive_.reset();
   }
+  on_cache_budget_.cancel();
   exposed_.clear();
   outage_.clear();
   retired_.clear();

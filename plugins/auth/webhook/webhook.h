@@ -44,6 +44,8 @@ class Webhook final : public Auth {
   std::unique_ptr<Counters> counters_;
   std::unique_ptr<Inquiries> inquiries_;
   std::deque<Retired> retired_;
+  std::size_t cache_bytes_ = SIZE_MAX;  ///< the node's latest CacheBudgetChanged
+  Registration on_cache_budget_;
   StandingWarnings exposed_;  ///< what the settings leave open
   StandingWarnings outage_;
   std::string problem_;  ///< of the last question; empty: it was answered

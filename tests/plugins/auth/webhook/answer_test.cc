@@ -162,6 +162,28 @@ TEST_CASE("remembered answers end at their time, and the one that ends first mak
   CHECK(none.find(key(1), now) == nullptr);
 }
 
+TEST_CASE("the cache of responses stays within its byte limit") {
+  conformance::FakeMetrics metrics;
+  auto& entries = metrics.gauge("entries", "");
+  Answer large;
+  large.rights.subscribe = {std::string(10'000, 'x')};
+  const auto answer = std::make_shared<const Answer>(large);
+  const Clock::time_point now{1h};
+  webhook::AnswerCache cache(10'000, entries);
+  const auto addToOnePart = [&] {
+    for (unsigned char i = 0; i < 100; ++i) cache.add(key(i), answer, now + 1s * (1 + i));
+  };
+  addToOnePart();
+  CHECK(entries.value() == 100);
+  cache.limitBytes(std::size_t{16} * 35'000);
+  CHECK(entries.value() == 3);
+  addToOnePart();
+  CHECK(entries.value() == 3);
+  cache.limitBytes(0);
+  CHECK(entries.value() == 1);
+  CHECK(cache.find(key(99), now) == answer);
+}
+
 TEST_CASE("requests that differ in anything that the endpoint is told have different keys") {
   const std::vector<std::string> headers{"x-key", "cookie"};
   const auto keys = [&](const AuthRequest& request) {
