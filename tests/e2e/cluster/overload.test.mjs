@@ -1,4 +1,4 @@
-// A small cluster that has more users than memory. timing/overload.test.mjs has the larger cases.
+// A small cluster that has more users than memory. timing/overload_*.test.mjs have the larger cases.
 import { overloadScenario } from '../../harness/overload/scenario.mjs';
 import { transports } from '../../harness/transports.mjs';
 

@@ -9,7 +9,7 @@ import { nameOf, startDeployment } from './deployment.mjs';
 import { MiB, sharedChannel } from './targets.mjs';
 
 /** The extra loads, as their descriptions and their files in `loads/`. */
-export const loads = [
+const loads = [
   { name: 'stalled readers', file: 'stalled_readers' },
   { name: 'slow uploads', file: 'slow_uploads' },
   { name: 'slow polls', file: 'slow_polls' },
@@ -289,4 +289,11 @@ export function overloadScenario(transport, { limitMiB, holdSeconds, load, compa
   };
   const name = `${title}: full nodes stay below their memory limit, and keep serving their users and the backend`;
   scenario(name, run, { seconds: 300, skip: sanitized || transport.skip });
+}
+
+/** Defines one test with users only, and one for each kind of load that also needs memory. */
+export function largeOverloadScenarios(transport) {
+  const setup = { limitMiB: 96, holdSeconds: 10 };
+  overloadScenario(transport, { ...setup, compare: true });
+  for (const load of loads) overloadScenario(transport, { ...setup, load });
 }
