@@ -307,7 +307,7 @@ void HttpServer::setUpSoon(Connection& connection) {
 }
 
 void HttpServer::setUpNext() {
-  const auto [id, since] = setup_order_.take();
+  const auto [id, since] = setup_order_.take(loop_.now());
   Connection* connection = at(id);
   if (connection == nullptr) return;
   connection->awaits_setup_ = false;

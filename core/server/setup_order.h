@@ -24,15 +24,18 @@ class SetupOrder {
   };
   /// Clients that keep sending a few bytes must not keep new ones out.
   static constexpr int kMaxBegunInARow = 8;
-  /// Up to this many new connections are served strictly in order.
+  /// More new connections than this are a crowd. So are fewer, if they are so expensive that one has waited too long.
   static constexpr std::size_t kCrowd = 32;
+  static constexpr Duration kCrowdWait{20};
 
   void add(Group group, const Entry& entry);
   /// Removes and returns the next connection. The order must not be empty.
-  Entry take();
+  Entry take(Clock::time_point now);
   [[nodiscard]] bool empty() const { return begun_.empty() && backends_.empty() && others_.empty(); }
 
  private:
+  [[nodiscard]] bool isBehind(Clock::time_point now) const;
+
   std::deque<Entry> begun_;
   std::deque<Entry> backends_;
   std::deque<Entry> others_;

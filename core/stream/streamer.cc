@@ -316,8 +316,9 @@ void Streamer::appear(Session& session, std::vector<PresentClient> present) {
 Readers& Streamer::readersOf(channel::Log* log) { return readers_.try_emplace(log, log).first->second; }
 
 /// Leaving the journal is expensive if many streams with many channels end together, so it may wait for later turns.
+/// It must not prolong queued hang-ups either, because new connections wait for those.
 void Streamer::leave(Session& session) {
-  const bool later = session.channelCount() >= kManyChannels && loop_.scheduler().isLate();
+  const bool later = session.channelCount() >= kManyChannels && (loop_.hasHangUps() || loop_.scheduler().isLate());
   session.leave([&](Readers* readers, std::uint32_t place) {
     readers->remove(place);
     readers->log()->subscribers.fetch_sub(1, std::memory_order_relaxed);

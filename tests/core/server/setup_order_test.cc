@@ -12,9 +12,9 @@ void addToOrder(SetupOrder& order, SetupOrder::Group group, const std::vector<in
   for (const int fd : fds) order.add(group, {{fd, 0, 0}, {}});
 }
 
-std::vector<int> takeWholeOrder(SetupOrder& order) {
+std::vector<int> takeWholeOrder(SetupOrder& order, Clock::time_point now = {}) {
   std::vector<int> fds;
-  while (!order.empty()) fds.push_back(order.take().id.fd);
+  while (!order.empty()) fds.push_back(order.take(now).id.fd);
   return fds;
 }
 
@@ -36,6 +36,15 @@ TEST_CASE("setup order: in a crowd, backends get every other turn, and the newes
   CHECK(fds.size() == 103);
   fds.resize(8);
   CHECK(fds == std::vector{201, 100, 202, 1, 203, 99, 2, 98});
+}
+
+TEST_CASE("setup order: a few connections are a crowd if one of them has waited too long") {
+  const auto later = Clock::time_point() + SetupOrder::kCrowdWait;
+  SetupOrder order;
+  addToOrder(order, SetupOrder::Group::Other, {1, 2, 3});
+  order.add(SetupOrder::Group::Backend, {{4, 0, 0}, later});
+  order.add(SetupOrder::Group::Other, {{5, 0, 0}, later});
+  CHECK(takeWholeOrder(order, later) == std::vector{4, 5, 1, 3, 2});
 }
 
 TEST_CASE("setup order: connections that have begun come first, but do not keep new ones out") {
