@@ -132,6 +132,7 @@ suite_long() {
   run_file soak/relay scripts/soak --minutes 0.1 relay
   run_file soak/redis scripts/soak --minutes 0.1 redis
   run_file soak/postgres scripts/soak --minutes 0.1 postgres
+  run_file soak/deploys scripts/soak --minutes 0.1 --deploys relay
 }
 
 suite_timing() {

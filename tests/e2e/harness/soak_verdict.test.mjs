@@ -1,6 +1,7 @@
 // The verdict of the soak test, on made-up samples.
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { checkMovedUsers } from '../../harness/overload/deliveries.mjs';
 import { findProblems } from '../../soak/verdict.mjs';
 
 const plan = { minutes: 60, visitsPerMinute: { streams: 100 } };
@@ -53,4 +54,21 @@ test('level memory fails if the load has stopped', () => {
 test('samples that end early fail', () => {
   const samples = samplesOf().filter(({ minute }) => minute < 40);
   assert.ok(findProblems(samples, plan).includes('a: memory did not level off'));
+});
+
+test('a user who was moved needs every event since the first admission, or a gap in its place', () => {
+  const publish = (key) => ({ key, channel: 'news', sequence: 'a', acknowledged: true, beganAt: 10 * key });
+  const publishes = [0, 1, 2, 3].map(publish);
+  const gap = { gap: '{"reason":"history"}', at: 25 };
+  const problemsOf = (received, changes) => {
+    const user = { id: 0, node: 'b', admissions: [{ at: 5 }, { at: 25 }], received, ...changes };
+    return checkMovedUsers([user], publishes).problems.map(({ kind }) => kind);
+  };
+  const [first, second, third] = [{ key: 1 }, { key: 2 }, { key: 3 }];
+  assert.deepEqual(problemsOf([first, second, second, third]), []);
+  assert.deepEqual(problemsOf([first, gap, third]), []);
+  assert.deepEqual(problemsOf([first, third]), ['lost']);
+  assert.deepEqual(problemsOf([first, third, gap]), ['lateGap']);
+  assert.deepEqual(problemsOf([first, third, second]), ['outOfOrder']);
+  assert.deepEqual(problemsOf([first, second, third], { node: undefined }), ['a user is not connected']);
 });

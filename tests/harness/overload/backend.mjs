@@ -22,21 +22,26 @@ export default class Backend {
   #failedProbes = [];
   #metrics = {};
   #userCount = 1;
-  #live;
-  #publishers;
+  #targets;
+  #live = new Set();
+  #publishers = [];
 
-  /** Starts two publishers for each node: one keeps its connection, and one opens a connection for each request. */
   constructor(setup) {
-    const targets = targetsOf(setup, setup.backendToken);
-    this.#live = new Set(targets.map(({ name }) => name));
-    const publishers = targets.flatMap((target) => [
-      { target, name: `${target.name}, kept-alive connection`, agent: agentFor(target) },
-      { target, name: `${target.name}, new connection`, agent: false },
-    ]);
-    this.#publishers = publishers.map((publisher, index) =>
-      this.#publishSteadily(publisher, Math.floor((index * sharedEvery) / publishers.length)),
+    this.#targets = targetsOf(setup, setup.backendToken);
+    for (const { name } of this.#targets) this.add(name);
+  }
+
+  /** Starts two publishers for this node: one keeps its connection, and one opens a connection for each request. */
+  add(name) {
+    const index = this.#targets.findIndex((target) => target.name === name);
+    const target = this.#targets[index];
+    const phase = (offset) => Math.floor(((index + offset) * sharedEvery) / this.#targets.length);
+    this.#live.add(name);
+    this.#publishers.push(
+      this.#publishSteadily({ target, name: `${name}, kept-alive connection`, agent: agentFor(target) }, phase(0)),
+      this.#publishSteadily({ target, name: `${name}, new connection`, agent: false }, phase(0.5)),
     );
-    for (const target of targets) this.#monitor(target);
+    this.#monitor(target);
   }
 
   /** Private events go to random users whose ID is below `count`, whether or not they are connected. */
@@ -86,7 +91,7 @@ export default class Backend {
 
   async #monitor(target) {
     const agent = agentFor(target);
-    const peaks = (this.#metrics[target.name] = {});
+    const peaks = (this.#metrics[target.name] ??= {});
     for (let i = 0; i < maxRequestsPerLoop && this.#live.has(target.name); i++) {
       const { status, body } = await send({ ...target, credentials: undefined }, 'GET', '/readyz');
       if (status !== 200) this.#failedProbes.push({ node: target.name, status, body });

@@ -3,12 +3,10 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { pause } from '../wait.mjs';
 
-/** A child that its test has failed to stop exits after this time. */
-const maxLifetimeMs = 30 * 60_000;
-
 /**
  * Constructs the default export of `module` with `setup` in a new process, which ends with the stage.
- * @param {import('../stage.mjs').Stage} stage @param {URL} module @param {object} setup
+ * @param {import('../stage.mjs').Stage} stage @param {URL} module
+ * @param {{ lifetimeSeconds: number }} setup A child that its test has failed to stop exits after its lifetime.
  * @returns {Promise<(method: string, ...args: unknown[]) => Promise<any>>} Calls a method of that object.
  */
 export async function startChild(stage, module, setup) {
@@ -40,10 +38,10 @@ export async function startChild(stage, module, setup) {
 function serveParent() {
   let object;
   process.on('disconnect', () => process.exit());
-  pause(maxLifetimeMs).then(() => process.exit(1));
   process.on('message', async ({ id, method, args }) => {
     try {
       if (method !== 'constructor') return process.send({ id, result: await object[method](...args) });
+      pause(1000 * args[1].lifetimeSeconds).then(() => process.exit(1));
       const { default: Class } = await import(args[0]);
       object = new Class(args[1]);
       process.send({ id });

@@ -2,7 +2,7 @@
 import { describeFindings } from '../delivery_checker.mjs';
 import { Signer } from '../jwks.mjs';
 import { pause } from '../wait.mjs';
-import { checkUsers } from './deliveries.mjs';
+import { checkMovedUsers, checkUsers } from './deliveries.mjs';
 import { privateChannel, sharedChannel, targetsOf } from './targets.mjs';
 import { User } from './user.mjs';
 
@@ -12,12 +12,12 @@ const maxUsers = 30_000;
 const maxAttemptsPerUser = 200;
 /** Makes a token about 1 kB long. */
 const profileClaim = 'p'.repeat(600);
-const tokenSeconds = 3600;
 
 export default class Crowd {
   #targets;
   #routes;
   #signer;
+  #tokenSeconds;
   /** @type {Set<User>} */
   #users = new Set();
   #nextId = 0;
@@ -30,6 +30,7 @@ export default class Crowd {
   constructor(setup) {
     this.#targets = this.#routes = targetsOf(setup);
     this.#signer = Signer.make('HS256', undefined, { secret: setup.secret });
+    this.#tokenSeconds = setup.lifetimeSeconds;
     this.#outcomes = Object.fromEntries(this.#targets.map(({ name }) => [name, {}]));
   }
 
@@ -49,7 +50,7 @@ export default class Crowd {
     const firstAttempts = Array.from({ length: count }, async () => {
       const id = this.#nextId++;
       const claims = { sub: `${id}`, profile: profileClaim, sse: { subscribe: [sharedChannel, privateChannel(id)] } };
-      const user = new User(id, await signer.token(claims, tokenSeconds));
+      const user = new User(id, await signer.token(claims, this.#tokenSeconds));
       this.#users.add(user);
       await this.#enqueue(this.#queues.arrivals, user, retry ? maxAttemptsPerUser : 1);
     });
@@ -79,10 +80,19 @@ export default class Crowd {
    * @param {import('./backend.mjs').Publish[]} publishes Ordered by key, which counts from 0.
    */
   check(publishes, cluster) {
-    const users = [...this.#users].map(({ id, node, admissions, received }) => {
+    return describeFindings(checkUsers(this.#usersUpTo(publishes), publishes, cluster));
+  }
+
+  /** Like `check`, for users who have been moved between the nodes; see `checkMovedUsers`. */
+  checkMoved(publishes) {
+    const { problems, counts } = checkMovedUsers(this.#usersUpTo(publishes), publishes);
+    return { problems: describeFindings(problems), counts };
+  }
+
+  #usersUpTo(publishes) {
+    return [...this.#users].map(({ id, node, admissions, received }) => {
       return { id, node, admissions, received: received.filter(({ key }) => !(key >= publishes.length)) };
     });
-    return describeFindings(checkUsers(users, publishes, cluster));
   }
 
   #enqueue(queue, user, attemptsLeft) {

@@ -40,3 +40,35 @@ function checkUser({ admissions, received }, publishes, persistent) {
   }
   return problems;
 }
+
+/**
+ * For users whom graceful restarts and rebalancing move between relay nodes. Each must be connected in the end, and
+ * must have received every event since their first admission, or a gap in its place. A move can cause duplicates.
+ * @param {import('./user.mjs').User[]} users
+ * @param {import('./backend.mjs').Publish[]} publishes
+ * @returns {{ problems: import('../delivery_checker.mjs').Finding[], counts: Record<string, number> }} `counts` also
+ *   has the findings that the guarantee permits.
+ */
+export function checkMovedUsers(users, publishes) {
+  const permitted = ['lostWithGap', 'needlessGap', 'duplicate'];
+  const byChannel = Map.groupBy(publishes, ({ channel }) => channel);
+  const problems = [];
+  const counts = {};
+  const count = (name, amount = 1) => (counts[name] = (counts[name] ?? 0) + amount);
+  for (const { id, node, admissions, received } of users) {
+    if (!node) {
+      problems.push({ kind: 'a user is not connected', detail: `user ${id}: ${JSON.stringify(admissions.at(-1))}` });
+      continue;
+    }
+    const writes = [sharedChannel, privateChannel(id)]
+      .flatMap((channel) => byChannel.get(channel) ?? [])
+      .map((publish) => ({ ...publish, acknowledged: publish.acknowledged && publish.beganAt > admissions[0].at }));
+    count('reconnects', admissions.length - 1);
+    for (const { gap } of received) count(gap ? `gaps (${JSON.parse(gap).reason})` : 'deliveries');
+    for (const { kind, detail } of checkDelivery(writes, received)) {
+      if (permitted.includes(kind)) count(kind);
+      else problems.push({ kind, detail: `user ${id}: ${detail}` });
+    }
+  }
+  return { problems, counts };
+}

@@ -6,9 +6,9 @@ import { freePort } from '../ports.mjs';
 import { startChild } from './child.mjs';
 
 const secret = 'the secret that signs the tokens of the overload tests';
-const tokenSeconds = 3600;
 
 export const nameOf = (node) => node.config.node.name;
+export const processOf = (node) => ({ name: nameOf(node), port: node.port, pid: node.program.child.pid });
 
 async function prepareCluster(stage, transport, { size, authority, config, process }) {
   const { certificate, key } = authority.issue('IP:127.0.0.1');
@@ -33,15 +33,16 @@ async function prepareCluster(stage, transport, { size, authority, config, proce
  * `startLoad(name, nodes)` does the same for a file in `loads/`.
  * @param {import('../stage.mjs').Stage} stage
  * @param {import('../transports.mjs').Transport} transport
- * @param {{ size: number, limit: number, config?: object, process?: object }} setup The watchdog enforces `limit`,
- *   in bytes. `process` has the options of the nodes' processes.
+ * @param {{ size: number, limit: number, config?: object, process?: object, lifetimeSeconds?: number }} setup
+ *   The watchdog enforces `limit`, in bytes. `process` has the options of the nodes' processes. The tokens and the
+ *   child processes last for `lifetimeSeconds`.
  */
-export async function startDeployment(stage, transport, { limit, ...setup }) {
+export async function startDeployment(stage, transport, { limit, lifetimeSeconds = 1800, ...setup }) {
   const authority = new Authority(stage);
   const ca = authority.pem.toString();
   const signer = await Signer.make('HS256', undefined, { secret });
   const permissions = { publish: ['*'], subscribe: ['*'], admin: ['*'] };
-  const backendToken = await signer.token({ sub: 'backend', sse: permissions }, tokenSeconds);
+  const backendToken = await signer.token({ sub: 'backend', sse: permissions }, lifetimeSeconds);
 
   const cluster = await prepareCluster(stage, transport, { ...setup, authority });
   const { nodes } = cluster;
@@ -51,13 +52,14 @@ export async function startDeployment(stage, transport, { limit, ...setup }) {
 
   const start = (file, targets) =>
     startChild(stage, new URL(`${file}.mjs`, import.meta.url), {
-      nodes: targets.map((node) => ({ name: nameOf(node), port: node.port, pid: node.program.child.pid })),
+      nodes: targets.map(processOf),
       limit,
+      lifetimeSeconds,
       ca,
       secret,
       backendToken,
     });
   const watchdog = await start('watchdog', nodes);
   const [backend, crowd] = await Promise.all([start('backend', nodes), start('crowd', nodes)]);
-  return { nodes, watchdog, backend, crowd, startLoad: (name, targets) => start(`loads/${name}`, targets) };
+  return { cluster, nodes, watchdog, backend, crowd, startLoad: (name, targets) => start(`loads/${name}`, targets) };
 }

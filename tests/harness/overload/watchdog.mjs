@@ -19,6 +19,16 @@ export default class Watchdog {
     setInterval(() => this.#sample(), sampleIntervalMs);
   }
 
+  setLimit(bytes) {
+    this.#limit = bytes;
+  }
+
+  /** Continues with the new process of a node that has restarted. */
+  follow(restarted) {
+    const node = this.#nodes.find(({ name }) => name === restarted.name);
+    Object.assign(node, restarted, { meter: new MemoryMeter(restarted), exited: false });
+  }
+
   /** By node name: the `current` and `peak` usage, the largest socket queues, and whether the node was `killed`. */
   report() {
     this.#sample();
