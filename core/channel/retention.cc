@@ -15,6 +15,9 @@ constexpr std::int64_t kMarkWayMs = 500;
 constexpr std::int64_t kAwaitedViewUs = 1'000'000;
 constexpr std::int64_t kJustUsedUs = 200'000;
 constexpr std::size_t kSparedPerEviction = 8;
+/// Estimates for a channel without subscribers, and for the record of its ended run.
+constexpr std::size_t kChannelBytes = 512;
+constexpr std::size_t kRecordBytes = 1024;
 /// Memory used by a channel with a run, excluding its name and the data that its marks have set.
 constexpr std::size_t kStateBytes = sizeof(StoredLog) + sizeof(LocalRunState) + 320;
 
@@ -149,8 +152,6 @@ void Retention::enforce(StoredLog& log) {
 }
 
 std::size_t Retention::evictableBytes() const {
-  constexpr std::size_t kChannelBytes = 512;
-  constexpr std::size_t kRecordBytes = 1024;
   const auto beyond = [](std::size_t count, std::size_t others) { return count - std::min(count, others); };
   // These are in RunCounts::state_bytes instead.
   const std::size_t living = edited_.size() + runs.written;
@@ -159,9 +160,11 @@ std::size_t Retention::evictableBytes() const {
 }
 
 bool Retention::evictEventForMemory() {
-  if (!exceedsMemory() || store_.bytes() <= limits_.memory.min_history || store_.oldest() == store_.newest()) {
-    return false;
-  }
+  if (!exceedsMemory() || store_.oldest() == store_.newest()) return false;
+  // An event keeps its channel and the record of its run from being evicted, and those can be several times its size.
+  const std::size_t pinned =
+      std::min(evictableBytes() - store_.bytes(), store_.events() * (kChannelBytes + kRecordBytes));
+  if (store_.bytes() + pinned <= limits_.memory.min_history) return false;
   const Entry* of_run = oldestOfEndedRuns();
   const auto before = losses_.by_budget;
   evictForBudget(of_run != nullptr ? *of_run : leastNeeded());

@@ -66,6 +66,18 @@ TEST_CASE_FIXTURE(ShortOfMemory, "channels that are used once do not accumulate"
   CHECK(join("subscribed") == subscribed);
 }
 
+TEST_CASE_FIXTURE(ShortOfMemory, "the minimum history includes the channels that its events keep in memory") {
+  constexpr std::size_t kMinimum = 200'000;
+  journal.setShares({.history = kMinimum, .min_history = kMinimum});
+  for (int i = 0; i < 5'000; ++i) {
+    now += 10'000;
+    REQUIRE(publish("once/" + std::to_string(i)) != 0);
+  }
+  sweepAfter(1);
+  CHECK(totals().evictable <= kMinimum);
+  CHECK(totals().evictable > kMinimum / 2);
+}
+
 TEST_CASE_FIXTURE(ShortOfMemory, "evicting events that are still in use makes no room for new ones") {
   const std::vector<channel::Log*> logs{join("held")};
   publishLarge("held", 20);
