@@ -24,7 +24,7 @@ constexpr int kReleaseTimeFraction = 20;
 /// The free memory that the heaps of all threads together may keep, so that it does not grow with the number of cores.
 constexpr std::size_t kKeptFreePercent = 6;
 constexpr std::size_t kOtherThreads = 4;
-/// A transport with an event log fills its caches and buffers only after the start. SQLite's page cache has this size.
+/// A transport with an event log fills its caches and buffers only after the start. SQLite's page cache can reach this.
 constexpr std::size_t kStorageBytes = 16 << 20;
 /// A plugin's cache keeps filling while the node rejects streams, because rejected clients are authenticated too. Its
 /// share must therefore be well below the distance between the levels that reject streams and close them.

@@ -142,8 +142,19 @@ void EventFile::connect() {
   scrubber_.reset();
   connection_ = std::make_unique<SQLite::Database>(config_.path, flags, kBusyTimeoutMs);
   scrubber_ = std::make_unique<Scrubber>(*connection_);
-  connection_->exec("PRAGMA cache_size = -16384; PRAGMA secure_delete = OFF");
+  connection_->exec("PRAGMA secure_delete = OFF");
+  cache_bytes_ = 0;
+  resizeCache();
   sqlite3_db_config(connection_->getHandle(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
+}
+
+void EventFile::resizeCache() {
+  constexpr std::size_t kMinBytes = std::size_t{1} << 20U;
+  constexpr std::size_t kMaxBytes = std::size_t{16} << 20U;
+  const std::size_t bytes = std::clamp(cache_budget.load(), kMinBytes, kMaxBytes);
+  if (bytes == cache_bytes_) return;
+  connection_->exec("PRAGMA cache_size = -" + std::to_string(bytes >> 10U));
+  cache_bytes_ = bytes;
 }
 
 void EventFile::prepare() {
@@ -335,6 +346,7 @@ Result<std::vector<Stored>> EventFile::append(std::span<const EventView> events)
 
 std::vector<Stored> EventFile::write(std::span<const EventView> events, std::size_t bytes) {
   requireFileExists();
+  resizeCache();
   const auto now = Clock::now();
   const bool sync = config_.sync == Sync::Always || now - synced_ > std::chrono::seconds(1);
   syncNext(sync);
@@ -380,6 +392,7 @@ Result<bool> EventFile::runMaintenance() {
 /// Returns true if there is more to delete.
 bool EventFile::syncAndDelete() {
   requireFileExists();
+  resizeCache();
   // A synced commit makes all earlier ones durable too. Deletions need no sync: they are repeated after a power
   // failure.
   const bool sync = unsynced_ || rejected_bytes_ != kNone;

@@ -85,6 +85,8 @@ class EventFile {
 
   /// While this is true, no event is deleted because of its age. [any]
   std::atomic<bool> keeps_old = false;
+  /// Limits SQLite's page cache, from the next call on. [any]
+  std::atomic<std::size_t> cache_budget = SIZE_MAX;
 
  private:
   struct Tables;
@@ -95,6 +97,7 @@ class EventFile {
   void lock();
   void makeUsable();
   void connect();
+  void resizeCache();
   void prepare();
   Result<void> migrateKeys();
   void load();
@@ -126,6 +129,7 @@ class EventFile {
   std::uint64_t idle_wal_ = 0;          ///< bytes of the WAL that the next transaction can reuse
   std::uint64_t headroom_ = 0;          ///< bytes that can be written before the limits must be checked again
   std::size_t rejected_bytes_ = kNone;  ///< size of the smallest append that has failed
+  std::size_t cache_bytes_ = 0;         ///< the current size limit of the page cache
   Clock::time_point synced_;
   std::string migration_problem_;
 };

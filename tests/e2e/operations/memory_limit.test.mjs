@@ -1,7 +1,9 @@
 // What a node gives up at each level of memory pressure, and that it recovers. cluster/overload.test.mjs has real load.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import net from 'node:net';
+import { startCluster } from '../../harness/cluster.mjs';
 import { assertProblem, call, publish, stream, text } from '../../harness/http.mjs';
 import { connect, subscribe } from '../../harness/http2.mjs';
 import { MiB, limitedCount, setMemoryLimit, setUsage, usageAt } from '../../harness/memory_pressure.mjs';
@@ -10,6 +12,7 @@ import { run } from '../../harness/process.mjs';
 import { isSanitized } from '../../harness/request_costs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { many, peakMemory } from '../../harness/tenants.mjs';
+import { transports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const withTable = { channels: [{ match: 'table/*', latest: true }], latest: { budget: '512MiB' } };
@@ -205,3 +208,20 @@ scenario('budgets that cannot fit are reported by check, at startup and on reloa
   await setMemoryLimit(large, 256 * MiB);
   await large.logged(/"id":"memory-budgets"/);
 });
+
+scenario(
+  "with disk, a small node's page cache does not grow into the memory that streams may have taken",
+  async (stage) => {
+    const { nodes } = await startCluster(stage, transports.disk, { config: { history: { budget: '1MiB' } } });
+    const [node] = nodes;
+    if (isSanitized(node)) return;
+    await setMemoryLimit(node, 64 * MiB);
+    const heap = () =>
+      1024 * readFileSync(`/proc/${node.program.child.pid}/status`, 'utf8').match(/RssAnon:\s+(\d+)/)[1];
+    const before = heap();
+    await many(1000, async () => assert.equal((await post(node, 'news', 30_000)).status, 200), 4);
+    const growth = heap() - before;
+    assert.ok(growth < 10 * MiB, `the node has grown by ${growth} bytes`);
+  },
+  { seconds: 90 },
+);
