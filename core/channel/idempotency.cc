@@ -1,6 +1,7 @@
 #include "channel/idempotency.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/digest.h"
@@ -36,10 +37,9 @@ std::optional<IdempotencyIndex::Known> IdempotencyIndex::find(std::string_view k
 
 void IdempotencyIndex::remember(std::string_view key, const Identity& identity, std::int64_t now_us,
                                 std::uint64_t position) {
-  const bool of_input = key.starts_with(kInputKey);
-  auto& order = of_input ? of_inputs_ : of_publishers_;
-  expire(order, of_input ? kLastingInputKeys : 0, now_us);
-  if (2 * (of_inputs_.size() + of_publishers_.size()) >= slots_.size()) grow();
+  auto& order = key.starts_with(kInputKey) ? of_inputs_ : of_publishers_;
+  expire(order, max_keys_ - 1, now_us);
+  if (2 * size() >= slots_.size()) rehash(2 * slots_.size());
   Record record{identity, position, now_us + kLifeUs, base::hashName(keyScopeOf(key)), {}, 0};
   record.size = static_cast<std::uint8_t>(key.copy(record.bytes.data(), kSize));
   order.push_back(record);
@@ -50,16 +50,25 @@ void IdempotencyIndex::prefetch(std::string_view key) const {
   base::prefetch(&slots_[base::hashName(keyScopeOf(key)) & (slots_.size() - 1)]);
 }
 
-void IdempotencyIndex::grow() {
-  const auto old = std::exchange(slots_, std::vector<Slot>(2 * slots_.size()));
+void IdempotencyIndex::sweep(std::int64_t now_us) {
+  expire(of_publishers_, max_keys_, now_us);
+  expire(of_inputs_, max_keys_, now_us);
+  const std::size_t needed = std::max(kMinSlots, std::bit_ceil(2 * size() + 1));
+  if (slots_.size() > 2 * needed) rehash(needed);
+}
+
+void IdempotencyIndex::rehash(std::size_t slots) {
+  const auto old = std::exchange(slots_, std::vector<Slot>(slots));
   for (const Slot& slot : old) {
     if (slot.record != nullptr) slots_[slotOf(slot.record->key(), slot.hash)] = slot;
   }
 }
 
-void IdempotencyIndex::expire(Order& order, std::size_t lasting, std::int64_t now_us) {
+void IdempotencyIndex::expire(Order& order, std::size_t max_keys, std::int64_t now_us) {
   constexpr std::size_t kAhead = 8;
-  while (order.size() > lasting && (order.front().until <= now_us || order.size() >= max_keys_)) {
+  const std::size_t lasting = &order == &of_inputs_ ? kLastingInputKeys : 0;
+  while (order.size() > lasting && (order.front().until <= now_us || order.size() > max_keys)) {
+    if (order.front().until > now_us) ++evicted_;
     if (order.size() > kAhead) base::prefetch(&slots_[order[kAhead].hash & (slots_.size() - 1)]);
     erase(order.front());
     order.pop_front();

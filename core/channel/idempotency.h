@@ -44,6 +44,12 @@ class IdempotencyIndex {
     constexpr std::size_t kBytesPerKey = sizeof(Record) + 4 * sizeof(Slot);
     max_keys_ = std::clamp<std::size_t>(bytes / kBytesPerKey, 1, kMaxKeys);
   }
+  /// Forgets the keys that have expired or exceed the limit, and frees their memory. `remember` does so too, but
+  /// keeps the table's size.
+  void sweep(std::int64_t now_us);
+  /// How many keys were forgotten before they expired.
+  [[nodiscard]] std::uint64_t evicted() const { return evicted_; }
+  [[nodiscard]] std::size_t memoryUsage() const { return size() * sizeof(Record) + slots_.size() * sizeof(Slot); }
   /// Loads what `find` needs for this key into the CPU's cache.
   void prefetch(std::string_view key) const;
 
@@ -62,19 +68,23 @@ class IdempotencyIndex {
     const Record* record = nullptr;  ///< null: the slot is free
   };
   using Order = std::deque<Record>;
+  static constexpr std::size_t kMinSlots = 16;
 
   /// Returns the index of the slot that has this key, or else of the free slot where it belongs.
   [[nodiscard]] std::size_t slotOf(std::string_view key, std::uint64_t hash) const;
-  void grow();
-  void expire(Order& order, std::size_t lasting, std::int64_t now_us);
+  [[nodiscard]] std::size_t size() const { return of_inputs_.size() + of_publishers_.size(); }
+  void rehash(std::size_t slots);
+  /// Removes expired keys, and the oldest beyond `max_keys`.
+  void expire(Order& order, std::size_t max_keys, std::int64_t now_us);
   void erase(const Record& record);
 
   /// A hash table of the newest record of each key, with linear probing. Its size is a power of two, and at most half
   /// of it is used. Every publish with a key adds one record and removes another, which must not need allocations.
-  std::vector<Slot> slots_ = std::vector<Slot>(16);
+  std::vector<Slot> slots_ = std::vector<Slot>(kMinSlots);
   Order of_publishers_;
   Order of_inputs_;
   std::size_t max_keys_ = kMaxKeys;
+  std::uint64_t evicted_ = 0;
 };
 
 /// The 24 bytes for a publish. [any]

@@ -41,6 +41,9 @@ class Intake {
   void prefetchKey(const Entry& entry) const;
   /// Limits the memory of the remembered idempotency keys.
   void limitKeys(std::size_t bytes) { idempotency_.limitMemory(bytes); }
+  void sweepKeys(std::int64_t now_us) { idempotency_.sweep(now_us); }
+  /// Counts the keys whose retry would be published again. An event log detects duplicates by itself.
+  [[nodiscard]] std::uint64_t evictedKeys() const { return names_.followsLog() ? 0 : idempotency_.evicted(); }
   /// Validates submissions when the transport has an event log. Rejects those that break the rules for current values
   /// (see ValueIntake), and those whose channel's run has ended. An event that is already stored is rejected if it
   /// follows the run's end or its mark was not accepted.

@@ -229,7 +229,7 @@ void Journal::setLimits(const Limits& limits) {
 void Journal::setShares(const memory::Shares& shares) {
   const base::Lock lock(parts_.mutex);
   parts_.retention.setShares(shares);
-  parts_.intake.limitKeys(shares.keys);
+  parts_.intake.limitKeys(shares.table);
 }
 
 void Journal::append(std::span<Submission> submissions, std::int64_t now_us) {
@@ -335,6 +335,7 @@ void Journal::follow(const Tag& log, std::uint64_t after, std::int64_t now_us) {
 
 bool Journal::sweep(std::int64_t now_us, std::size_t max_entries) {
   const ChangeLock change(parts_, callbacks_.wake);
+  parts_.intake.sweepKeys(now_us);
   const bool more_removals = parts_.value_intake.sweep(now_us, max_entries);
   return parts_.retention.sweep(now_us, max_entries) || more_removals;
 }

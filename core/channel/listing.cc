@@ -115,7 +115,8 @@ Totals Listing::totals() const {
           retention.losses(),
           retention.runs,
           retention.evictableBytes(),
-          retention.holes.boundedCount()};
+          retention.holes.boundedCount(),
+          parts_.intake.evictedKeys()};
 }
 
 }  // namespace sse::channel

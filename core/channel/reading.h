@@ -157,8 +157,9 @@ struct Totals {
   std::size_t budget = 0;  ///< most bytes, as the limits say now
   Losses lost;
   RunCounts runs = {};
-  std::size_t evictable = 0;      ///< see Retention::evictableBytes
-  std::size_t bounded_holes = 0;  ///< see LogHoles
+  std::size_t evictable = 0;       ///< see Retention::evictableBytes
+  std::size_t bounded_holes = 0;   ///< see LogHoles
+  std::uint64_t evicted_keys = 0;  ///< see Intake::evictedKeys
 };
 
 }  // namespace sse::channel

@@ -10,7 +10,7 @@ constexpr std::size_t kSurplusPercent = thresholdOf(Pressure::RejectStreams) - 3
 /// How much longer existing values may grow than new ones are accepted.
 constexpr std::size_t kLargerValuesPercent = 2;
 constexpr std::size_t kMinHistoryPercent = 2;
-constexpr std::size_t kMinKeysPercent = 3;
+constexpr std::size_t kMinTablePercent = 3;
 
 /// An accounted byte can cost more than a byte of memory, and peers add to the same table meanwhile. So history and
 /// values get only a fraction of the free memory at a time, and approach their thresholds from below.
@@ -58,8 +58,8 @@ Shares sharesOf(const Usage& usage) {
   shares.larger_values =
       std::min(values + growth, sizeAt(usage, bytes_at(Pressure::RejectState) + growth, usage.values, kValuesFraction));
   if (!usage.has_state_budget) shares.run_state = std::clamp(minus(permanent, usage.values), usable / 8, usable / 2);
-  // Streams can take the memory before keys need it. Keys must then not grow until the node has to close streams.
-  shares.keys = usage.pressure < Pressure::EvictHistory ? usage.limit / 8 : percentOf(usage.limit, kMinKeysPercent);
+  // Streams can take the memory before a table needs it. It must then not grow until the node has to close streams.
+  shares.table = usage.pressure < Pressure::EvictHistory ? usage.limit / 8 : percentOf(usage.limit, kMinTablePercent);
   shares.accepts_runs = usage.pressure < Pressure::RejectState;
   return shares;
 }

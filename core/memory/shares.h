@@ -15,7 +15,7 @@ struct Shares {
   std::size_t new_values = SIZE_MAX;     ///< a new value is rejected if all values would then exceed this size
   std::size_t larger_values = SIZE_MAX;  ///< the same for a value that grows, so that a counter can gain a digit
   std::size_t run_state = SIZE_MAX;      ///< the state of open runs and Durable Streams
-  std::size_t keys = SIZE_MAX;           ///< remembered idempotency keys
+  std::size_t table = SIZE_MAX;          ///< each table of idempotency keys, and the index of an event log
   bool accepts_runs = true;
 };
 

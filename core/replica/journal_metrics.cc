@@ -27,6 +27,8 @@ JournalMetrics::JournalMetrics(Metrics& metrics)
       budget_age_(metrics.gauge("sse_channel_budget_age_seconds",
                                 "age at eviction of the last event evicted by history.budget")),
       forgotten_(metrics.counter("sse_channel_forgotten_total", "channels evicted to stay within limits.channels")),
+      keys_(metrics.counter("sse_channel_keys_evicted_total",
+                            "idempotency keys that a relay node has forgotten before their two minutes had passed")),
       views_(metrics.counter("sse_channel_patterns_forgotten_total",
                              "patterns without subscribers that were evicted to make room for new ones")),
       untried_(
@@ -63,6 +65,7 @@ void JournalMetrics::update(const channel::Totals& totals) {
   advance(by_budget_, counted_.lost.by_budget, totals.lost.by_budget);
   budget_age_.set(totals.lost.budget_age_us / 1'000'000);
   advance(forgotten_, counted_.lost.channels, totals.lost.channels);
+  advance(keys_, counted_.evicted_keys, totals.evicted_keys);
   advance(views_, counted_.lost.views, totals.lost.views);
   advance(untried_, counted_.lost.untried, totals.lost.untried);
   state_.set(static_cast<std::int64_t>(totals.runs.state_bytes));

@@ -26,6 +26,7 @@ class JournalMetrics {
   Counter& by_budget_;
   Gauge& budget_age_;
   Counter& forgotten_;
+  Counter& keys_;
   Counter& views_;
   Counter& untried_;
   Gauge& state_;

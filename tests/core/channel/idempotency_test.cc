@@ -93,6 +93,26 @@ TEST_CASE("the oldest keys make room") {
   CHECK(index.find(key(IdempotencyIndex::kMaxKeys), 1));
 }
 
+TEST_CASE("a sweep frees the keys that exceed the memory limit or have expired, and counts only the former") {
+  IdempotencyIndex index;
+  const auto empty = index.memoryUsage();
+  const auto key = [](std::size_t i) { return idempotencyKey("a", "me", std::to_string(i), ""); };
+  constexpr std::size_t kKeys = 50'000;
+  for (std::size_t i = 1; i <= kKeys; ++i) index.remember(key(i), {test::kHere, i}, 1);
+  const auto limit = index.memoryUsage() / 10;
+  index.limitMemory(limit);
+  index.sweep(2);
+  CHECK(index.memoryUsage() <= limit);
+  const auto evicted = index.evicted();
+  CHECK_FALSE(index.find(key(evicted), 2));
+  CHECK(index.find(key(evicted + 1), 2));
+  CHECK(index.find(key(kKeys), 2));
+
+  index.sweep(1 + IdempotencyIndex::kLifeUs);
+  CHECK(index.memoryUsage() == empty);
+  CHECK(index.evicted() == evicted);
+}
+
 TEST_CASE("keys of inputs push out each other, and none of a publisher") {
   IdempotencyIndex index;
   const auto mine = idempotencyKey("a", "me", "1", "");
@@ -116,6 +136,8 @@ TEST_CASE("the index agrees with a map while keys are added, replaced and expire
     const auto added = any_key();
     index.remember(added, {test::kHere, number}, now);
     model[added] = {number, now + IdempotencyIndex::kLifeUs};
+    if (number % 5000 == 0) now += IdempotencyIndex::kLifeUs * 9 / 10;
+    if (number % 100 == 0) index.sweep(now);
     const auto wanted = any_key();
     const auto [expected, until] = model[wanted];
     const auto known = index.find(wanted, now);

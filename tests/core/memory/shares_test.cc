@@ -85,7 +85,7 @@ TEST_CASE("a full node accepts no new value, while existing ones can still grow 
 TEST_CASE("idempotency keys give up most of their share before the node would have to close streams") {
   auto usage = usageOf(850, 0);
   usage.pressure = sse::memory::Pressure::CloseStalled;
-  CHECK(sharesOf(usage).keys == 125 * kMiB);
+  CHECK(sharesOf(usage).table == 125 * kMiB);
   usage.pressure = sse::memory::Pressure::EvictHistory;
-  CHECK(sharesOf(usage).keys == 30 * kMiB);
+  CHECK(sharesOf(usage).table == 30 * kMiB);
 }
