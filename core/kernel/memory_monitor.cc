@@ -45,6 +45,14 @@ const char* consequenceOf(Pressure pressure) {
   return "rejects new streams";
 }
 
+template <typename Message>
+void publishIfChanged(Bus& bus, std::size_t bytes, std::size_t& published) {
+  // The first tick precedes the start of the plugins.
+  if (bytes == published || !bus.wanted(Message::kTopic)) return;
+  published = bytes;
+  bus.publish(Message{bytes});
+}
+
 }  // namespace
 
 MemoryMonitor::MemoryMonitor(Parts parts)
@@ -120,6 +128,7 @@ void MemoryMonitor::shareWithJournal(bool is_exact) {
                         .has_values_budget = settings_.has_values_budget,
                         .has_state_budget = settings_.has_state_budget});
   journal.setShares(shares);
+  table_bytes_ = shares.table;
   if (history.evictable > shares.history) parts_.replica.sweep();
   journal_bytes_ = history.evictable + values.bytes + history.runs.state_bytes;
   if (auto* log = parts_.replica.log()) {
@@ -133,11 +142,9 @@ void MemoryMonitor::shareWithJournal(bool is_exact) {
 }
 
 void MemoryMonitor::shareWithPlugins() {
-  const std::size_t bytes = percentOf(parts_.budget.limit(), kCachePercent);
-  // The first tick precedes the start of the plugins.
-  if (bytes == cache_budget_ || !parts_.bus.wanted(CacheBudgetChanged::kTopic)) return;
-  cache_budget_ = bytes;
-  parts_.bus.publish(CacheBudgetChanged{bytes});
+  publishIfChanged<CacheBudgetChanged>(parts_.bus, percentOf(parts_.budget.limit(), kCachePercent),
+                                       published_cache_bytes_);
+  publishIfChanged<TableBudgetChanged>(parts_.bus, table_bytes_, published_table_bytes_);
 }
 
 /// Closes about as many streams as account for the usage above the threshold for new state.

@@ -35,6 +35,9 @@ class MemoryMonitor {
   /// Applies a new limit, and the settings that follow from it. [control, or main before `start`]
   void configure(const setup::MemorySettings& settings);
   void start();
+  /// Publishes the plugins' budgets if they have changed. Call it when the plugins have started, because a transport
+  /// that opens a large event log needs them at once.
+  void shareWithPlugins();
   void stop() { timer_.cancel(); }
 
  private:
@@ -42,7 +45,6 @@ class MemoryMonitor {
   /// Returns true if it has released the allocator's free memory, so that the usage is exact.
   bool releaseIfDue();
   void shareWithJournal(bool is_exact);
-  void shareWithPlugins();
   void shedStreams();
   void report();
 
@@ -57,7 +59,9 @@ class MemoryMonitor {
   std::size_t used_at_start_ = 0;
   std::size_t used_after_release_ = 0;
   std::size_t journal_bytes_ = 0;  ///< history, values and the state of runs, at the last tick
-  std::size_t cache_budget_ = 0;   ///< the last one that was published
+  std::size_t table_bytes_ = 0;    ///< memory::Shares::table, at the last tick
+  std::size_t published_cache_bytes_ = 0;
+  std::size_t published_table_bytes_ = 0;
   std::uint64_t values_rejected_ = 0;
   Clock::time_point release_at_;
   Clock::time_point shed_at_;

@@ -13,4 +13,11 @@ struct CacheBudgetChanged {
   std::uint64_t bytes = 0;
 };
 
+/// The same for a table that is costly to shrink, such as an index. Its share is larger until memory becomes scarce.
+/// Published by: kernel, right after the plugins have started and after each change. For: transports.
+struct TableBudgetChanged {
+  static constexpr std::string_view kTopic = "memory.table-budget/1";
+  std::uint64_t bytes = 0;
+};
+
 }  // namespace sse

@@ -163,6 +163,29 @@ bool decodeSlice(const Hasher& hasher, const Slice& slice, std::string_view byte
   return true;
 }
 
+bool decodeGroup(const Hasher& hasher, std::span<const Slice, 2> slices, std::span<const std::string, 2> bytes,
+                 std::vector<Location>& locations) {
+  const Slice& lists = slices[1];
+  std::string_view entries = bytes[0];
+  if (entries.size() != slices[0].size || bytes[1].size() != lists.size) return false;
+  if (hasher.checksum(entries, slices[0].salt) != slices[0].checksum) return false;
+  while (!entries.empty()) {
+    const auto hash = takeFixed<Hash>(entries);
+    const auto offset = takeFixed<std::uint32_t>(entries);
+    if (hash != slices[0].hash) continue;
+    auto end = lists.offset + lists.size;
+    if (!entries.empty()) {
+      entries.remove_prefix(sizeof(Hash));
+      end = takeFixed<std::uint32_t>(entries);
+    }
+    const auto skipped = offset - lists.offset;
+    if (skipped > lists.size) return false;
+    const Slice list{lists.block, offset, end - offset, lists.salt + skipped, lists.has_records};
+    return decodeSlice(hasher, list, std::string_view(bytes[1]).substr(skipped, list.size), locations);
+  }
+  return true;
+}
+
 std::optional<std::size_t> Directory::encodedSize(std::string_view header) {
   constexpr std::size_t kCountsOffset = 24;
   if (header.size() < kHeaderSize || !header.starts_with(kMagic)) return std::nullopt;
@@ -217,7 +240,64 @@ bool Directory::isConsistent(std::size_t lists_offset) const {
 }
 
 std::size_t Directory::memoryUsage() const {
-  return sizeof(Directory) + lists_.size() * sizeof(List) + continuations_.size() * sizeof(Continuation);
+  return sizeof(Directory) + lists_.size() * sizeof(List) + continuations_.size() * sizeof(Continuation) +
+         groups_.size() * sizeof(Group);
+}
+
+/// A channel with several lists belongs to no group, so that `select` can still choose among them.
+std::size_t Directory::endOfGroup(std::size_t first) const {
+  constexpr std::size_t kMaxLists = 128;
+  constexpr std::size_t kMaxBytes = 2048;
+  const auto is_only_list = [this](std::size_t list) { return rangeOf(list) == range_; };
+  auto end = first + 1;
+  if (!is_only_list(first)) return end;
+  const auto last = std::min(lists_.size(), first + kMaxLists);
+  while (end < last && is_only_list(end) && lists_[end].offset - lists_[first].offset < kMaxBytes) ++end;
+  return end;
+}
+
+void Directory::condense(const Hasher& hasher) {
+  if (std::exchange(is_condensed_, true)) return;
+  std::vector<List> kept;
+  auto continuations = continuations_;
+  auto continuation = continuations.begin();
+  for (std::size_t first = 0, end = 0; first < lists_.size(); first = end) {
+    end = endOfGroup(first);
+    const auto list = static_cast<std::uint32_t>(kept.size());
+    kept.push_back(lists_[first]);
+    if (continuation != continuations.end() && continuation->list == first) (continuation++)->list = list;
+    if (end - first == 1) continue;
+    std::string entries;
+    for (auto i = first; i < end; ++i) {
+      putFixed(entries, lists_[i].hash);
+      putFixed(entries, lists_[i].offset);
+    }
+    groups_.push_back({list, static_cast<std::uint32_t>(first), static_cast<std::uint32_t>(end - first),
+                       hasher.checksum(entries, checksum_)});
+  }
+  lists_ = std::move(kept);
+  continuations_ = std::move(continuations);
+  lists_.shrink_to_fit();
+  groups_.shrink_to_fit();
+}
+
+/// Returns false if `hash` cannot be in any group.
+bool Directory::selectGroup(Hash hash, std::vector<Slice>& slices) const {
+  if (groups_.empty()) return false;
+  const auto next = std::ranges::upper_bound(lists_, hash, {}, &List::hash);
+  if (next == lists_.begin()) return false;
+  const auto list = static_cast<std::size_t>(next - lists_.begin()) - 1;
+  const auto group = std::ranges::lower_bound(groups_, list, {}, &Group::list);
+  if (group == groups_.end() || group->list != list) return false;
+  slices.push_back({.block = range_,
+                    .offset = static_cast<std::uint32_t>(kHeaderSize + group->first * kListSize),
+                    .size = static_cast<std::uint32_t>(group->count * kListSize),
+                    .salt = checksum_,
+                    .content = Slice::Content::Entries,
+                    .hash = hash,
+                    .checksum = group->checksum});
+  slices.emplace_back(sliceOf(list)).content = Slice::Content::Lists;
+  return true;
 }
 
 std::uint64_t Directory::startOf(std::size_t list) const {
@@ -238,6 +318,7 @@ Slice Directory::sliceOf(std::size_t list) const {
 
 Range Directory::select(Hash hash, Range range, Direction direction, std::size_t limit,
                         std::vector<Slice>& slices) const {
+  if (selectGroup(hash, slices)) return range;
   const auto found = std::ranges::equal_range(lists_, hash, {}, &List::hash);
   auto first = static_cast<std::size_t>(found.begin() - lists_.begin());
   auto end = first + found.size();

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -66,13 +67,19 @@ struct Entry {
 /// Encodes a block. `entries` must be all entries in `range`, in ascending order of their numbers. [any]
 [[nodiscard]] std::string encodeBlock(const Hasher& hasher, Range range, std::vector<Entry> entries);
 
-/// A part of a stored block that holds one list.
+/// A part of a stored block that a query must read.
 struct Slice {
+  /// A group of lists (see Directory::condense) is read as a slice with Entries, followed by one with Lists.
+  enum class Content : std::uint8_t { List, Entries, Lists };
+
   Range block;
   std::uint32_t offset = 0;  ///< in bytes, from the start of the block
   std::uint32_t size = 0;
   std::uint64_t salt = 0;  ///< ties the list's checksum to its directory and its offset
   bool has_records = false;
+  Content content = Content::List;
+  Hash hash = 0;               ///< for Entries: the hash whose list is wanted
+  std::uint32_t checksum = 0;  ///< for Entries, which have no checksum of their own in the store
 };
 
 /// Appends the locations in `bytes`, which were read from `slice`. Returns false if they are damaged or incomplete; the
@@ -80,9 +87,13 @@ struct Slice {
 [[nodiscard]] bool decodeSlice(const Hasher& hasher, const Slice& slice, std::string_view bytes,
                                std::vector<Location>& locations);
 
+/// The same for the two slices of a group and their two strings of bytes. [any]
+[[nodiscard]] bool decodeGroup(const Hasher& hasher, std::span<const Slice, 2> slices,
+                               std::span<const std::string, 2> bytes, std::vector<Location>& locations);
+
 enum class Direction : std::uint8_t { Forward, Backward };
 
-/// The part of a block that a node keeps in memory: 8 bytes per list. Immutable. [any]
+/// The part of a block that a node keeps in memory: 8 bytes per list, until it is condensed.
 class Directory {
  public:
   static constexpr std::size_t kHeaderSize = 36;
@@ -99,6 +110,10 @@ class Directory {
   [[nodiscard]] std::size_t blockSize() const { return block_size_; }
   [[nodiscard]] std::size_t memoryUsage() const;
 
+  /// Keeps one entry for each *group* of up to 128 consecutive lists, which needs about 2% of the memory. A query must
+  /// then read about 2 kB of the block even if its channel has no events there. Does nothing the second time.
+  void condense(const Hasher& hasher);
+
   /// Appends the slices that hold the locations of `hash` in `range`, and returns the range that they cover. The search
   /// starts at the oldest event for Forward and at the newest for Backward. It may stop once the slices hold `limit`
   /// locations, and the result is then smaller than `range`.
@@ -113,7 +128,15 @@ class Directory {
     std::uint32_t list = 0;
     std::uint64_t after = 0;
   };
+  struct Group {
+    std::uint32_t list = 0;   ///< the element of `lists_` that stands for the group, with its first hash and offset
+    std::uint32_t first = 0;  ///< the position of its first entry in the stored directory
+    std::uint32_t count = 0;
+    std::uint32_t checksum = 0;  ///< of its entries
+  };
 
+  [[nodiscard]] std::size_t endOfGroup(std::size_t first) const;
+  [[nodiscard]] bool selectGroup(Hash hash, std::vector<Slice>& slices) const;
   [[nodiscard]] bool isConsistent(std::size_t lists_offset) const;
   [[nodiscard]] std::uint64_t startOf(std::size_t list) const;
   [[nodiscard]] Range rangeOf(std::size_t list) const;
@@ -123,8 +146,10 @@ class Directory {
   std::uint32_t block_size_ = 0;
   std::uint32_t checksum_ = 0;
   bool has_records_ = false;
+  bool is_condensed_ = false;
   std::vector<List> lists_;
   std::vector<Continuation> continuations_;
+  std::vector<Group> groups_;
 };
 
 }  // namespace sse::log_index

@@ -9,17 +9,25 @@ namespace {
 
 Range intersection(Range a, Range b) { return {std::max(a.after, b.after), std::min(a.upto, b.upto)}; }
 
-/// Estimates how many locations a slice holds.
-std::size_t estimatedLength(const Slice& slice) { return 1 + slice.size / (slice.has_records ? 16 : 8); }
+/// Estimates how many locations a slice holds. A group usually has none that are wanted, but reading it has a cost.
+std::size_t estimatedLength(const Slice& slice) {
+  return slice.content == Slice::Content::List ? 1 + slice.size / (slice.has_records ? 16 : 8) : 2;
+}
 
 }  // namespace
 
 Candidates resolve(const Hasher& hasher, Plan plan, std::span<const std::string> bytes) {
   auto locations = std::move(plan.locations);
   const auto start = plan.direction == Direction::Forward ? plan.range.after : plan.range.upto;
-  for (std::size_t i = 0; i < plan.slices.size(); ++i) {
-    if (i >= bytes.size() || !decodeSlice(hasher, plan.slices[i], bytes[i], locations))
-      return {{start, start}, {}, plan.slices[i].block};
+  for (std::span<const Slice> slices = plan.slices; !slices.empty();) {
+    const bool is_group = slices.front().content == Slice::Content::Entries;
+    const std::size_t count = is_group ? 2 : 1;
+    const bool is_intact =
+        count <= bytes.size() && (is_group ? decodeGroup(hasher, slices.first<2>(), bytes.first<2>(), locations)
+                                           : decodeSlice(hasher, slices.front(), bytes.front(), locations));
+    if (!is_intact) return {{start, start}, {}, slices.front().block};
+    slices = slices.subspan(count);
+    bytes = bytes.subspan(count);
   }
   std::erase_if(locations, [&](const Location& each) { return !plan.range.contains(each.number); });
   std::ranges::sort(locations, {}, &Location::number);
@@ -68,7 +76,22 @@ void LogIndex::addBlock(Directory directory) {
     block = block->second.range().after >= range.after ? erase(block) : std::next(block);
   directory_bytes_ += directory.memoryUsage();
   blocks_.emplace(range.upto, std::move(directory));
+  condenseIfNeeded();  // while the tail still has the size to which it will grow again
   shortenTail();
+}
+
+void LogIndex::limitMemory(std::size_t bytes) {
+  max_bytes_ = bytes;
+  condenseIfNeeded();
+}
+
+/// Starts with the oldest blocks, because most readers want recent events.
+void LogIndex::condenseIfNeeded() {
+  for (auto block = blocks_.begin(); block != blocks_.end() && memoryUsage() > max_bytes_; ++block) {
+    directory_bytes_ -= block->second.memoryUsage();
+    block->second.condense(hasher_);
+    directory_bytes_ += block->second.memoryUsage();
+  }
 }
 
 void LogIndex::discard(Range block) {

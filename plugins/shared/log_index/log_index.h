@@ -96,6 +96,8 @@ class LogIndex {
   void addBlock(Directory directory);
   /// Forgets the block with this range, because it is damaged or no longer stored.
   void discard(Range block);
+  /// Condenses directories (see Directory::condense) whenever the index needs more memory than this.
+  void limitMemory(std::size_t bytes);
   /// The oldest range before the tail that no block covers. Rebuild it with a BlockBuilder.
   [[nodiscard]] std::optional<Range> firstMissing() const;
 
@@ -126,6 +128,7 @@ class LogIndex {
   Range collect(const Segment& segment, Range range, const Query& query, Plan& plan) const;
   Blocks::iterator erase(Blocks::iterator block);
   void shortenTail();
+  void condenseIfNeeded();
 
   Hasher hasher_;
   BlockBuilder tail_;
@@ -133,6 +136,7 @@ class LogIndex {
   Blocks blocks_;
   std::uint64_t lost_ = 0;
   std::size_t directory_bytes_ = 0;
+  std::size_t max_bytes_ = SIZE_MAX;
 };
 
 }  // namespace sse::log_index

@@ -72,8 +72,8 @@ struct EventFile::Tables {
          IndexWriter::HasRoom has_room)
       : eraser(db, index),
         scrubs(db, scrubber),
-        index_writer(db, index, config.index_span, std::move(has_room)),
-        keys(db, index.hasher(), config.max_keys, kept),
+        index_writer(db, index, config.index_span, *config.memory, std::move(has_room)),
+        keys(db, index.hasher(), config.max_keys, *config.memory, kept),
         insert(db, "INSERT INTO event VALUES (?, ?, ?, CAST(? AS TEXT), ?, ?, ?, CAST(? AS TEXT))"),
         insert_also(db, "INSERT OR IGNORE INTO also VALUES (?, ?)") {}
 
@@ -151,7 +151,7 @@ void EventFile::connect() {
 void EventFile::resizeCache() {
   constexpr std::size_t kMinBytes = std::size_t{1} << 20U;
   constexpr std::size_t kMaxBytes = std::size_t{16} << 20U;
-  const std::size_t bytes = std::clamp(cache_budget.load(), kMinBytes, kMaxBytes);
+  const std::size_t bytes = std::clamp(config_.memory->cache_bytes.load(), kMinBytes, kMaxBytes);
   if (bytes == cache_bytes_) return;
   connection_->exec("PRAGMA cache_size = -" + std::to_string(bytes >> 10U));
   cache_bytes_ = bytes;

@@ -14,6 +14,7 @@
 #include "sse/loop.h"
 #include "sse/result.h"
 #include "transport/disk/channel_index.h"
+#include "transport/disk/memory_limits.h"
 #include "transport/disk/scrubber.h"
 #include "transport/disk/volume.h"
 
@@ -33,6 +34,7 @@ struct DiskConfig {
   std::uint64_t index_span = log_index::kDefaultSpan;
   std::size_t max_keys = SIZE_MAX;
   unsigned hash_bits = 32;  ///< only tests use fewer, to provoke collisions
+  std::shared_ptr<MemoryLimits> memory = std::make_shared<MemoryLimits>();
 };
 
 /// The outcome of one appended event.
@@ -85,8 +87,6 @@ class EventFile {
 
   /// While this is true, no event is deleted because of its age. [any]
   std::atomic<bool> keeps_old = false;
-  /// Limits SQLite's page cache, from the next call on. [any]
-  std::atomic<std::size_t> cache_budget = SIZE_MAX;
 
  private:
   struct Tables;

@@ -51,9 +51,15 @@ void IdempotencyKeys::add(const EventView& event, std::uint64_t number) {
   if (hasExpiringKey(event)) table_.add(hashOf(event), number);
 }
 
+void IdempotencyKeys::enforceLimit() {
+  constexpr std::size_t kBytesPerKey = 20;  // with its part of the buckets
+  evicted_ += table_.shrinkTo(std::min(limit_, memory_.table_bytes / kBytesPerKey));
+}
+
 bool IdempotencyKeys::maintain(log_index::Range kept, std::int64_t now) {
   if (table_.size() > 0 || !unloaded_.empty()) expire(kept, now);
   if (!unloaded_.empty()) loadSome();
+  enforceLimit();
   return !unloaded_.empty();
 }
 

@@ -10,6 +10,7 @@
 #include "shared/log_index/block.h"
 #include "sse/event.h"
 #include "transport/disk/key_table.h"
+#include "transport/disk/memory_limits.h"
 
 namespace sse::disk {
 
@@ -27,9 +28,10 @@ class IdempotencyKeys {
     bool same_content = false;
   };
 
-  /// `kept` is the range of the log's events. Beyond `limit` keys, the oldest are evicted.
-  IdempotencyKeys(SQLite::Database& database, const log_index::Hasher& hasher, std::size_t limit, log_index::Range kept)
-      : db_(database), hasher_(hasher), limit_(limit), unloaded_(kept), expired_upto_(kept.after) {}
+  /// `kept` is the range of the log's events. Beyond `limit` keys or their share of the memory, the oldest are evicted.
+  IdempotencyKeys(SQLite::Database& database, const log_index::Hasher& hasher, std::size_t limit,
+                  const MemoryLimits& memory, log_index::Range kept)
+      : db_(database), hasher_(hasher), limit_(limit), memory_(memory), unloaded_(kept), expired_upto_(kept.after) {}
 
   /// Returns the newest stored event with the key of `event`. After a restart, the first lookup of a publisher's key
   /// loads all remaining keys from the log.
@@ -39,7 +41,7 @@ class IdempotencyKeys {
   /// Forgets the keys of the events after `last`, whose transaction has failed.
   void rollBack(std::uint64_t last) { table_.dropAfter(last); }
   /// Evicts the oldest keys that exceed the limit. Call it after each commit.
-  void enforceLimit() { evicted_ += table_.shrinkTo(limit_); }
+  void enforceLimit();
   /// Forgets expired keys, and loads some more after a restart. Returns true if more remain to be loaded.
   bool maintain(log_index::Range kept, std::int64_t now);
 
@@ -56,6 +58,7 @@ class IdempotencyKeys {
   SQLite::Database& db_;
   const log_index::Hasher hasher_;
   const std::size_t limit_;
+  const MemoryLimits& memory_;
   KeyTable table_;
   log_index::Range unloaded_;   ///< events from before the restart whose keys are not in the table yet
   std::uint64_t expired_upto_;  ///< the events up to this number are too old for their keys to apply

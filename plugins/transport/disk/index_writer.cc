@@ -19,6 +19,7 @@ void IndexWriter::load(std::uint64_t last) {
     if (!kept.contains(upto)) continue;
     auto directory = blocks_.directory(upto);
     index_.locked([&](LogIndex& index) {
+      index.limitMemory(memory_.table_bytes);
       if (directory) index.addBlock(std::move(*directory));
       index.restartTail(upto);
     });
@@ -50,6 +51,7 @@ void IndexWriter::feed(Index& index, log_index::Range range) {
 bool IndexWriter::step() {
   const auto empty_upto = blocks_.emptyUpTo();
   index_.trim(empty_upto);
+  index_.locked([this](LogIndex& index) { index.limitMemory(memory_.table_bytes); });
   forget({0, empty_upto});
   storeCompleted();
   return continueRebuild(empty_upto);

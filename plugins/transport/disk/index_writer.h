@@ -12,6 +12,7 @@
 #include "shared/log_index/log_index.h"
 #include "transport/disk/block_table.h"
 #include "transport/disk/channel_index.h"
+#include "transport/disk/memory_limits.h"
 
 namespace sse::disk {
 
@@ -27,8 +28,14 @@ class IndexWriter {
   /// Returns whether the disk has room for that many more bytes.
   using HasRoom = std::function<bool(std::size_t bytes)>;
 
-  IndexWriter(SQLite::Database& database, ChannelIndex& index, std::uint64_t span, HasRoom has_room)
-      : db_(database), index_(index), blocks_(database, index), span_(span), has_room_(std::move(has_room)) {}
+  IndexWriter(SQLite::Database& database, ChannelIndex& index, std::uint64_t span, const MemoryLimits& memory,
+              HasRoom has_room)
+      : db_(database),
+        index_(index),
+        blocks_(database, index),
+        span_(span),
+        memory_(memory),
+        has_room_(std::move(has_room)) {}
 
   /// Loads each stored block's table of contents, and indexes the events after the last block. `last` is the number of
   /// the newest event.
@@ -56,6 +63,7 @@ class IndexWriter {
   ChannelIndex& index_;
   BlockTable blocks_;
   const std::uint64_t span_;
+  const MemoryLimits& memory_;
   const HasRoom has_room_;
   SQLite::Statement events_{db_,
                             "SELECT number, kind, channel, body <> '' FROM event WHERE number > ? AND number <= ? "

@@ -98,10 +98,10 @@ class Disk final : public Transport {
       copy_lags_ = message.lags;
       if (writer_) writer_->keeps_old = copy_lags_;
     }));
-    subscriptions_.push_back(host_->bus().subscribe<CacheBudgetChanged>([this](const CacheBudgetChanged& message) {
-      cache_budget_ = message.bytes;
-      if (writer_) writer_->cache_budget = cache_budget_;
-    }));
+    subscriptions_.push_back(host_->bus().subscribe<CacheBudgetChanged>(
+        [this](const CacheBudgetChanged& message) { config_.memory->cache_bytes = message.bytes; }));
+    subscriptions_.push_back(host_->bus().subscribe<TableBudgetChanged>(
+        [this](const TableBudgetChanged& message) { config_.memory->table_bytes = message.bytes; }));
     open();
     return {};
   }
@@ -190,7 +190,6 @@ class Disk final : public Transport {
     setFile(file, reader);
     reporter_->report(file->takeStatus(), values_->needsScrub());
     file->keeps_old = copy_lags_;
-    file->cache_budget = cache_budget_;
     if (delivered_.origin != file->tag()) {
       const auto oldest = file->last() > kNewest ? file->last() - kNewest : 0;
       delivered_ = {file->tag(), std::max(file->lost(), oldest)};
@@ -433,7 +432,6 @@ class Disk final : public Transport {
   std::shared_ptr<ValueFile> values_;
   /// True while the saved copy of the current values may lack old events. No event is then deleted because of its age.
   bool copy_lags_ = false;
-  std::size_t cache_budget_ = SIZE_MAX;
   std::vector<EventsOffered> offered_;     ///< publishes that wait to be written
   std::vector<OlderEventsWanted> wanted_;  ///< requests for older events that wait for the next read
   Identity delivered_;                     ///< the journal has the events of this file up to this ID

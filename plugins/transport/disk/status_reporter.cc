@@ -13,8 +13,9 @@ StatusReporter::StatusReporter(Host& host)
       repairs_(host.metrics().counter("sse_log_index_repairs_total",
                                       "Missing or damaged index blocks that were found and are rebuilt from the log.")),
       keys_(host.metrics().gauge("sse_disk_keys", "Idempotency keys that the disk transport holds in memory.")),
-      evicted_keys_(host.metrics().counter("sse_disk_keys_evicted_total",
-                                           "Idempotency keys that were forgotten early because of disk.max_keys.")),
+      evicted_keys_(host.metrics().counter(
+          "sse_disk_keys_evicted_total",
+          "Idempotency keys that were forgotten early because of disk.max_keys or the memory limit.")),
       erasing_(host.metrics().gauge("sse_disk_erasure_pending",
                                     "1 while the files may still contain deleted channels or removed values.")) {}
 
@@ -33,9 +34,9 @@ void StatusReporter::report(const Status& status, bool scrubs_values) {
   }
   if (status.evicted_keys > 0 && host_.loop().now() >= next_eviction_warning_) {
     next_eviction_warning_ = host_.loop().now() + std::chrono::minutes(1);
-    host_.log().write(
-        Level::Warning, "disk-keys-evicted",
-        "idempotency keys were forgotten early, so a late retry may be published twice; raise disk.max_keys");
+    host_.log().write(Level::Warning, "disk-keys-evicted",
+                      "idempotency keys were forgotten early, so a late retry may be published twice; give the node "
+                      "more memory, or raise disk.max_keys");
   }
   if (!status.migration_problem.empty()) {
     host_.log().write(Level::Warning, "disk-migration-postponed",

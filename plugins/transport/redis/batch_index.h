@@ -44,6 +44,7 @@ class BatchIndex : public std::enable_shared_from_this<BatchIndex> {
   void add(std::span<const EventView> events, std::uint64_t upto);
   /// Forgets the events up to `evicted`, which the log has dropped.
   void trim(std::uint64_t evicted);
+  void limitMemory(std::size_t bytes) { index_.limitMemory(bytes); }
   /// Starts the background work, or retries it after a failure.
   void resume();
 

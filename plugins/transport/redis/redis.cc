@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "sse/cache_budget.h"
 #include "sse/config.h"
 #include "sse/host.h"
 #include "sse/log_tag.h"
@@ -124,6 +125,10 @@ Result<void> Redis::start() {
       bus.subscribe<EventsOffered>([this](const EventsOffered& message) { appender_->offer(message); }));
   subscriptions_.push_back(
       bus.subscribe<OlderEventsWanted>([this](const OlderEventsWanted& message) { pages_->read(message); }));
+  subscriptions_.push_back(bus.subscribe<TableBudgetChanged>([this](const TableBudgetChanged& message) {
+    index_budget_ = message.bytes;
+    if (batches_) batches_->index().limitMemory(index_budget_);
+  }));
   connect();
   return {};
 }
@@ -333,6 +338,7 @@ void Redis::follow(const LogStatus& found, bool is_new_log) {
   batches_.reset();
   if (found.layout.hasBatches()) {
     batches_ = std::make_unique<BatchLog>(*host_, *config_, session_, found.tag, found.layout, feed_->reached());
+    batches_->index().limitMemory(index_budget_);
   }
   pages_->use(is_usable ? session_ : nullptr, found.tag, batches_.get());
   feed_->follow(session_, found.layout, found.last);

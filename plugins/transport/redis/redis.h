@@ -109,6 +109,7 @@ class Redis final : public Transport {
   std::unique_ptr<Feed> feed_;
   std::unique_ptr<Appender> appender_;
   std::unique_ptr<BatchLog> batches_;  ///< null unless the feed follows a log with batches
+  std::size_t index_budget_ = SIZE_MAX;
   std::unique_ptr<Pages> pages_;
   std::unique_ptr<ValueHash> values_;
   std::shared_ptr<Session> session_;

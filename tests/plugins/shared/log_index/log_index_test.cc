@@ -43,11 +43,13 @@ struct ModelTerms {
   unsigned hash_bits = 2;
   std::uint64_t burst = 6;  ///< maximum number of events appended in one step
   int steps = 300;
+  std::uint64_t channels = 7;
 };
 
 /// How often the runs reached each path, so that the test cannot pass by scanning alone.
 struct Coverage {
   std::size_t slices = 0;
+  std::size_t groups = 0;
   std::size_t scans = 0;
   std::size_t damaged = 0;
   std::size_t rebuilt = 0;
@@ -72,7 +74,7 @@ class IndexModel {
 
  private:
   std::uint64_t below(std::uint64_t end) { return random_() % end; }
-  std::string anyChannel() { return "c" + std::to_string(below(2) == 0 ? 0 : below(7)); }
+  std::string anyChannel() { return "c" + std::to_string(below(2) == 0 ? 0 : below(terms_.channels)); }
   std::uint64_t anyNumber() {
     if (log_.empty() || below(8) == 0) return below(last_ + 3);
     return std::next(log_.begin(), static_cast<std::ptrdiff_t>(below(log_.size())))->first - below(2);
@@ -85,6 +87,7 @@ class IndexModel {
 
   void step(LogIndex& node) {
     const auto choice = below(100);
+    if (choice < 2) return node.limitMemory(below(3) == 0 ? SIZE_MAX : below(node.memoryUsage()));
     if (choice < 30) return append();
     if (choice < 55) return follow(node, below(3) == 0 ? anyNumber() : last_);
     if (choice < 73) return storeNextBlock(node);
@@ -209,6 +212,7 @@ class IndexModel {
     }
     std::vector<std::string> bytes;
     for (const auto& slice : plan.slices) {
+      coverage_.groups += slice.content == Slice::Content::Entries ? 1 : 0;
       const auto block = blocks_.find(slice.block.after);
       const bool exists = block != blocks_.end() && slice.offset <= block->second.size();
       bytes.push_back(exists ? block->second.substr(slice.offset, slice.size) : "");
@@ -285,6 +289,7 @@ void runModel(const ModelTerms& terms, std::uint64_t seeds) {
     IndexModel(seed, terms, coverage).run();
   }
   CHECK(coverage.slices > coverage.scans);
+  CHECK(coverage.groups > 0);
   CHECK(coverage.scans > 0);
   CHECK(coverage.damaged > 0);
   CHECK(coverage.rebuilt > 0);
@@ -298,6 +303,42 @@ TEST_CASE("every page equals a plain scan when no names share a hash") { runMode
 
 TEST_CASE("every page equals a plain scan when a channel has many lists in a block") {
   runModel({.span = 2048, .hash_bits = 2, .burst = 300, .steps = 120}, 3);
+}
+
+TEST_CASE("every page equals a plain scan when a block has busy channels among many others") {
+  runModel({.span = 2048, .hash_bits = 32, .burst = 300, .steps = 120, .channels = 2000}, 4);
+}
+
+TEST_CASE("an index of ten times its memory limit stays below it, and finds each channel with small reads") {
+  constexpr std::uint64_t kSpan = 1024;
+  constexpr std::uint64_t kEvents = 250 * kSpan;
+  constexpr std::size_t kLimit = kEvents * 8 / 10;
+  const Hasher hasher("log");
+  LogIndex index(hasher, kSpan, 0);
+  index.limitMemory(kLimit);
+  std::map<std::uint64_t, std::string> blocks;
+  for (std::uint64_t number = 1; number <= kEvents; ++number) {
+    const auto channel = std::to_string(number);
+    EventView event;
+    event.channel = channel;
+    index.add(event, {.number = number});
+    if (const auto block = index.nextBlock()) {
+      index.addBlock(*Directory::decode(hasher, blocks[block->range.after] = block->bytes));
+      REQUIRE(index.memoryUsage() <= kLimit);
+    }
+  }
+  for (std::uint64_t number = 1; number <= kEvents; number += 97) {
+    const auto after = (number - 1) / kSpan * kSpan;
+    const auto plan = index.plan({{hasher.channel(std::to_string(number))}, {after, after + kSpan}, 256});
+    std::vector<std::string> bytes;
+    for (const auto& slice : plan.slices) {
+      REQUIRE(slice.size <= 1024);
+      bytes.push_back(blocks.at(after).substr(slice.offset, slice.size));
+    }
+    const auto found = resolve(hasher, plan, bytes).locations;
+    REQUIRE(found.size() == 1);
+    REQUIRE(found.front().number == number);
+  }
 }
 
 TEST_CASE("a page of a busy channel reads a small part of its block") {

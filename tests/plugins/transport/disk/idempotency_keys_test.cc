@@ -78,6 +78,37 @@ TEST_CASE("ten times as many keys as the limit evict the oldest, and are counted
   CHECK(publishKeys(*file, 9000, 9000) == 0);
 }
 
+TEST_CASE("the keys and the channel index keep to the node's memory limit, also while the file is opened") {
+  const Folder folder;
+  const DiskConfig config{"", Sync::Second, 1h, 1UL << 30, 512};
+  auto file = folder.openWith(config);
+  for (std::uint64_t first = 0; first < 50'000; first += 500) {
+    std::vector<std::string> channels;
+    std::vector<EventView> events;
+    channels.reserve(500);
+    events.reserve(500);
+    for (auto i = first; i < first + 500; ++i) events.push_back(event(channels.emplace_back(std::to_string(i)), "x"));
+    REQUIRE(file->append(events));
+    publishKeys(*file, first + 1, first + 500);
+  }
+  finishMaintenance(*file);
+  constexpr std::size_t kLimit = 100'000;
+  CHECK(file->takeStatus().index_bytes > 4 * kLimit);
+
+  config.memory->table_bytes = kLimit;
+  SUBCASE("while it is open") { finishMaintenance(*file); }
+  SUBCASE("after a restart") {
+    file.reset();
+    file = folder.openWith(config);
+    CHECK(file->takeStatus().index_bytes < 2 * kLimit);  // the newest events were indexed after the last block
+    finishMaintenance(*file);
+  }
+  const auto status = file->takeStatus();
+  CHECK(status.index_bytes <= kLimit);
+  CHECK(status.keys == 5000);
+  CHECK(status.evicted_keys == 45'000);
+}
+
 TEST_CASE("the key table holds two minutes of 10,000 keys a second in at most 18 bytes each, and then shrinks") {
   constexpr std::uint32_t kKeys = 1'200'000;
   const auto hash_of = [](std::uint32_t i) { return i * 2'654'435'761U; };
