@@ -58,6 +58,14 @@ cluster::NodeLoad LoadSharing::ownLoad() const {
       .has_short_history = parts_.control.now() < short_history_until_};
 }
 
+std::size_t LoadSharing::smallestMemoryLimit() const {
+  std::size_t smallest = parts_.memory.limit();
+  for (const auto& [tag, peer] : exchange_.peers()) {
+    if (peer.load.memory_limit > 0) smallest = std::min<std::size_t>(smallest, peer.load.memory_limit);
+  }
+  return smallest;
+}
+
 bool LoadSharing::logHasHistory() const {
   const Duration age = parts_.transport.max_age;
   return parts_.transport.log && (age == Duration() || age >= kSafeHistory);

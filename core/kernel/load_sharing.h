@@ -43,6 +43,8 @@ class LoadSharing {
 
   /// Call it a few times per second. `rebalances` is the current value of stream.rebalance.
   void tick(bool rebalances);
+  /// Returns the smallest memory limit among this node and those that report their load.
+  [[nodiscard]] std::size_t smallestMemoryLimit() const;
 
  private:
   [[nodiscard]] cluster::LoadExchange::Parts exchangeParts();

@@ -522,6 +522,7 @@ Result<void> Node::startPlugins() {
     }
     memory_monitor_.start();
     outcome = parts_.plugins.start();
+    memory_monitor_.shareWithPlugins();
     if (!asking_for_presence_.empty() && bus_.wanted(NoticeSent::kTopic)) {
       presence_sync_.exchange = std::make_unique<presence::Exchange>(
           presence::Exchange::Parts{info_.tag, bus_, control_.loop(), presence_, *log_, [this] { becomeReady(); }});
@@ -569,6 +570,7 @@ void Node::tick() {
   api_.shared().refusals.tell(api_.log(), control_.loop().now());
   checkHealth();
   if (load_sharing_) load_sharing_->tick(applied_.boolean("stream.rebalance"));
+  presence_.setMemoryLimit(load_sharing_ ? load_sharing_->smallestMemoryLimit() : memory_.limit());
 }
 
 /// Kubernetes and systemd can change the limit of a running process. A limit that cannot be read is kept, because the

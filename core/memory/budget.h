@@ -23,6 +23,7 @@ struct LimitedCounters {
   Counter& bodies_rejected = of("body rejected");
   Counter& events_evicted = of("event evicted");
   Counter& state_rejected = of("state rejected");
+  Counter& joins_rejected = of("join rejected");
   Counter& streams_moved = of("stream moved");
 
  private:

@@ -6,18 +6,25 @@
 
 namespace sse::presence {
 
+std::size_t Roster::bytesOf(const std::string& channel, const Clients::value_type& client) {
+  // This includes the copies that are made when nodes exchange their full lists.
+  constexpr std::size_t kOverhead = 450;
+  return kOverhead + channel.size() + client.first.size() + client.second.about.size();
+}
+
 PresentClient Roster::rowOf(const std::string& channel, const Clients::value_type& client) {
   return {channel, client.first, client.second.since, client.second.about};
 }
 
 bool Roster::enter(const Tag& node, const PresentClient& client) {
   const std::lock_guard lock(mutex_);
-  auto& seen = of(client)[client.channel][client.client];
-  const bool fresh = seen.nodes.empty();
+  const auto [entry, fresh] = of(client)[client.channel].try_emplace(client.client);
+  auto& seen = entry->second;
   if (fresh) {
     seen.since = client.since;
     seen.about = client.about;
     ++size_;
+    bytes_ += bytesOf(client.channel, *entry);
     ++versions_[versionIndex(client.channel)];
   }
   if (std::ranges::find(seen.nodes, node) == seen.nodes.end()) seen.nodes.push_back(node);
@@ -32,6 +39,7 @@ bool Roster::leave(const Tag& node, const PresentClient& client) {
   const auto seen = channel->second.find(client.client);
   if (seen == channel->second.end() || std::erase(seen->second.nodes, node) == 0) return false;
   if (!seen->second.nodes.empty()) return false;
+  bytes_ -= bytesOf(client.channel, *seen);
   channel->second.erase(seen);
   if (channel->second.empty()) channels.erase(channel);
   --size_;

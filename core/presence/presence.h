@@ -54,6 +54,8 @@ class Roster {
   /// Counts the entries in the client's channel that are of the same kind, either protocol or ordinary.
   [[nodiscard]] std::size_t count(const PresentClient& client) const;
   [[nodiscard]] std::size_t size() const;
+  /// Estimates the memory of all entries. Takes no lock.
+  [[nodiscard]] std::size_t memoryUsage() const { return bytes_.load(std::memory_order_relaxed); }
   /// A number that changes whenever the channel's list does. Channels share these counters, so it also changes at
   /// other times. Takes no lock.
   [[nodiscard]] std::uint32_t version(std::string_view channel) const { return versions_[versionIndex(channel)]; }
@@ -71,6 +73,7 @@ class Roster {
   };
   using Clients = std::map<std::string, Seen, std::less<>>;
   using Channels = std::map<std::string, Clients, std::less<>>;
+  static std::size_t bytesOf(const std::string& channel, const Clients::value_type& client);
   static PresentClient rowOf(const std::string& channel, const Clients::value_type& client);
   [[nodiscard]] Channels& of(const PresentClient& client) { return client.about.empty() ? own_ : protocols_; }
 
@@ -78,6 +81,7 @@ class Roster {
   Channels own_;
   Channels protocols_;
   std::size_t size_ = 0;
+  std::atomic<std::size_t> bytes_ = 0;
   std::vector<std::atomic<std::uint32_t>> versions_ = std::vector<std::atomic<std::uint32_t>>(kVersions);
 };
 
@@ -155,6 +159,11 @@ class Presence {
   [[nodiscard]] bool isFullyReported(std::size_t clients) const {
     return clients <= kMaxListed && clients <= parts_.max_reported;
   }
+  /// Every node stores all clients and cannot reject those of its peers, so `bytes` is the memory limit of the smallest
+  /// node. The clients may use half of it. [any]
+  void setMemoryLimit(std::size_t bytes) { max_bytes_.store(bytes / 2, std::memory_order_relaxed); }
+  /// Returns true if no further client should join. [any]
+  [[nodiscard]] bool isFull() const { return roster_.memoryUsage() >= max_bytes_.load(std::memory_order_relaxed); }
   /// Records that a stream on this node has opened (`here`) or closed. `chosen` is true if the client chose its own ID.
   /// Calls `known` when all linked nodes have the change, or after kTimeout. [any]
   void note(std::vector<PresentClient> clients, bool here, bool chosen, std::function<void()> known = {});
@@ -249,6 +258,7 @@ class Presence {
   Gauge& clients_;
   Counter& unreported_;
   Roster roster_;
+  std::atomic<std::size_t> max_bytes_ = SIZE_MAX;
 
   std::mutex mutex_;  ///< guards `noted_`
   std::vector<Noted> noted_;

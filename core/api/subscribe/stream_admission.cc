@@ -55,19 +55,26 @@ bool StreamAdmission::isOpen(const Request& request) const {
   }
   const auto shortage = request.connection.admitStream();
   if (shortage == net::Seat::Shortage::Connections) refuse(request, kAtConnectionLimit);
-  if (shortage == net::Seat::Shortage::Memory) refuseForMemory(request);
+  if (shortage == net::Seat::Shortage::Memory) {
+    refuseForMemory(request, "memory: the node is full; retry later, or at another node",
+                    parts_.memory.limited().streams_rejected);
+  }
   return shortage == net::Seat::Shortage::None;
 }
 
-void StreamAdmission::refuseForMemory(const Request& request) const {
-  constexpr const char* kFull = "memory: the node is full; retry later, or at another node";
+void StreamAdmission::refuseJoin(const Request& request) const {
+  refuseForMemory(request, "presence: the lists of clients fill half of the smallest node's memory; retry later",
+                  parts_.memory.limited().joins_rejected);
+}
+
+void StreamAdmission::refuseForMemory(const Request& request, const char* why, Counter& counter) const {
   parts_.counters.streams_deferred.add();
-  parts_.memory.limited().streams_rejected.add();
+  counter.add();
   const auto mean =
       std::max(parts_.memory.nextRetryDelay(parts_.clock.now()).count(), parts_.streamer.settings().retry_ms);
   const auto retry_ms = stream::jittered(mean, 0.5);
-  if (acceptsStream(request.head)) return sendRetry(request, kFull, retry_ms);
-  request.connection.retryLater(503, kFull, std::to_string((retry_ms + 999) / 1000));
+  if (acceptsStream(request.head)) return sendRetry(request, why, retry_ms);
+  request.connection.retryLater(503, why, std::to_string((retry_ms + 999) / 1000));
 }
 
 bool StreamAdmission::hasRoom(const Request& request, const stream::Joined& joined) const {

@@ -46,9 +46,11 @@ class StreamAdmission {
                            bool resumes) const;
   /// Rejects the stream temporarily. `status` is sent to clients that do not request `text/event-stream`. [loop]
   void refuse(const Request& request, std::string_view why, int status = 503) const;
+  /// Rejects a stream that would join a channel with presence, because the lists of clients are full. [loop]
+  void refuseJoin(const Request& request) const;
 
  private:
-  void refuseForMemory(const Request& request) const;
+  void refuseForMemory(const Request& request, const char* why, Counter& counter) const;
   /// Returns whether the new stream replaces another one, or nullopt if the request has been rejected.
   [[nodiscard]] std::optional<bool> claimClient(const Request& request, const stream::Joined& joined,
                                                 const std::string& identity, bool resumes) const;

@@ -231,9 +231,15 @@ void SubscribeHandler::open(const Request& request, Wanted&& wanted, const Decis
 }
 
 bool SubscribeHandler::mayJoin(const Request& request, const Wanted& wanted, const Decision& decision) const {
-  if (!parts_.user_rate.enabled()) return true;
+  const bool is_full = parts_.presence.isFull();
+  if (!is_full && !parts_.user_rate.enabled()) return true;
   std::size_t joins = wanted.protocol ? wanted.protocol->present.size() : 0;
   if (wanted.options.tap == nullptr) joins += presentIn(parts_.presence, wanted.channels).size();
+  if (joins == 0) return true;
+  if (is_full) {
+    parts_.admission.refuseJoin(request);
+    return false;
+  }
   const JoinRate rate{parts_.user_rate, parts_.counters.limited_user_rate, parts_.trusted_proxies, parts_.loop};
   if (rate.admits(request, decision, joins)) return true;
   parts_.admission.refuse(request, "presence: too many joins per second (limits.user_rate); retry later", 429);
