@@ -14,6 +14,7 @@ namespace {
 constexpr std::int64_t kMarkWayMs = 500;
 constexpr std::int64_t kAwaitedViewUs = 1'000'000;
 constexpr std::int64_t kJustUsedUs = 200'000;
+constexpr std::size_t kMaxJustUsed = 1024;  ///< more channels than one append can create
 constexpr std::size_t kSparedPerEviction = 8;
 /// Estimates for a channel without subscribers, and for the record of its ended run.
 constexpr std::size_t kChannelBytes = 512;
@@ -192,9 +193,14 @@ const Entry& Retention::leastNeeded() const {
 /// Evicts the least recently used channel if it has no events left. One whose run is open or consists of Edits is
 /// passed over, because that state may exist nowhere else.
 bool Retention::evictChannelForMemory() {
-  StoredLog* log = exceedsMemory() ? store_.idle.oldestChannel() : nullptr;
-  // A channel that has just been used may be one that the current append has created and is about to fill.
-  if (log == nullptr || log->idle.last_used + kJustUsedUs > latest_us_) return false;
+  // Empty channels go a little before events do. Otherwise they would gradually take the place of the history, because
+  // each append evicts just enough events to fit.
+  const std::size_t share = limits_.memory.history;
+  StoredLog* log = evictableBytes() + unfreedBytes() > share - share / 16 ? store_.idle.oldestChannel() : nullptr;
+  if (log == nullptr) return false;
+  // A channel that has just been used may be one that the current append has created and is about to fill. Age alone
+  // must not protect it, because a node that reads its event log creates many thousands in that time.
+  if (store_.idle.channels() <= kMaxJustUsed && log->idle.last_used + kJustUsedUs > latest_us_) return false;
   if (log->run() != nullptr && (log->run()->edited || awaitsWriter(*log, latest_us_))) {
     store_.idle.touch(*log, latest_us_);
     return true;

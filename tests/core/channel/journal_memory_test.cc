@@ -78,6 +78,17 @@ TEST_CASE_FIXTURE(ShortOfMemory, "the minimum history includes the channels that
   CHECK(totals().evictable > kMinimum / 2);
 }
 
+TEST_CASE_FIXTURE(ShortOfMemory, "a burst of new channels stays within the share, as when a node reads its event log") {
+  constexpr std::size_t kShare = 2'000'000;
+  allowHistory(kShare);
+  for (const std::size_t bytes : {1U, 1'000U}) {
+    const auto prefix = std::to_string(bytes) + "/";
+    for (int i = 0; i < 40'000; ++i) REQUIRE(publish(prefix + std::to_string(i), std::string(bytes, 'x')) != 0);
+    CHECK(totals().evictable <= kShare + kShare / 100);
+    CHECK(totals().events > totals().channels * 8 / 10);
+  }
+}
+
 TEST_CASE_FIXTURE(ShortOfMemory, "evicting events that are still in use makes no room for new ones") {
   const std::vector<channel::Log*> logs{join("held")};
   publishLarge("held", 20);
