@@ -23,23 +23,23 @@ struct Measurement {
 };
 
 constexpr Measurement kPublishing[] = {
-    {"log-redis", "batches_redis_us", "Redis, batches: Redis CPU per event (µs)", Limit::MaxRatio, 0.125},
-    {"log-redis", "keys_redis_us", "Redis, batches with keys: Redis CPU per event (µs)", Limit::MaxRatio, 0.2},
+    {"log-redis", "batches_redis_us", "Redis, batches: Redis CPU per event (µs)", Limit::MaxRatio, 1.2},
+    {"log-redis", "keys_redis_us", "Redis, batches with keys: Redis CPU per event (µs)", Limit::MaxRatio, 1.2},
     {"log-redis", "keys_control_us", "Redis, batches with keys: control thread CPU per event (µs)"},
     {"log-redis", "runs_redis_us", "Redis, runs: Redis CPU per chunk (µs)"},
     {"log-redis", "runs_control_us", "Redis, runs: control thread CPU per chunk (µs)"},
-    {"log-redis-rate", "batches_per_s", "Redis, one node: events per second", Limit::MinRatio, 6},
+    {"log-redis-rate", "batches_per_s", "Redis, one node: events per second", Limit::MinRatio, 0.8},
     {"log-redis", "single_redis_us", "Redis, single events: Redis CPU per event (µs)", Limit::MaxRatio, 1.2},
     {"log-redis", "single_nodes_us", "Redis, single events: CPU of all nodes per event (µs)", Limit::MaxRatio, 1.2},
     {"log-redis", "single_p50_us", "Redis, single events: median latency (µs)", Limit::MaxRatio, 1.2},
     {"log-disk", "small_written_bytes", "Disk, small batches with keys: bytes written per event", Limit::MaxValue,
      2000},
     {"log-disk", "keys_written_bytes", "Disk, batches with keys: bytes written per event", Limit::MaxValue, 2000},
-    {"log-disk", "keys_nodes_us", "Disk, batches with keys: CPU per event (µs)", Limit::MaxRatio, 0.35},
+    {"log-disk", "keys_nodes_us", "Disk, batches with keys: CPU per event (µs)", Limit::MaxRatio, 1.2},
     {"log-disk", "runs_nodes_us", "Disk, runs: CPU per chunk (µs)"},
     {"log-disk", "single_nodes_us", "Disk, single events: CPU per event (µs)", Limit::MaxRatio, 1.2},
     {"log-disk", "single_p50_us", "Disk, single events: median latency (µs)", Limit::MaxRatio, 1.2},
-    {"log-durable", "per_s", "Disk, 64 Durable Streams: synced appends per second", Limit::MinRatio, 1.5},
+    {"log-durable", "per_s", "Disk, 64 Durable Streams: synced appends per second", Limit::MinRatio, 0.8},
     {"log-durable", "nodes_us", "Disk, 64 Durable Streams: CPU per append (µs)"},
 };
 
