@@ -61,6 +61,8 @@ cluster::NodeLoad LoadSharing::ownLoad() const {
 std::size_t LoadSharing::smallestMemoryLimit() const {
   std::size_t smallest = parts_.memory.limit();
   for (const auto& [tag, peer] : exchange_.peers()) {
+    // A node that is too small to start must not stop the others from accepting clients.
+    if (peer.is_silent || peer.load.state != cluster::NodeLoad::State::Ready) continue;
     if (peer.load.memory_limit > 0) smallest = std::min<std::size_t>(smallest, peer.load.memory_limit);
   }
   return smallest;

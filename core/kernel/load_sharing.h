@@ -43,7 +43,7 @@ class LoadSharing {
 
   /// Call it a few times per second. `rebalances` is the current value of stream.rebalance.
   void tick(bool rebalances);
-  /// Returns the smallest memory limit among this node and those that report their load.
+  /// Returns the smallest memory limit among this node and its ready peers.
   [[nodiscard]] std::size_t smallestMemoryLimit() const;
 
  private:
