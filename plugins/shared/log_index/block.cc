@@ -81,6 +81,16 @@ std::optional<std::uint32_t> verify(const Hasher& hasher, std::string_view& byte
   return stored == hasher.checksum(bytes, salt) ? std::optional(stored) : std::nullopt;
 }
 
+std::size_t filterWordOf(Hash hash, std::size_t words) { return (std::uint64_t{hash} * words) >> 32; }
+
+/// The word depends on the high bits of the hash, so the bits within it come from a product that mixes in the low ones.
+std::uint64_t filterBitsOf(Hash hash) {
+  const std::uint64_t mixed = hash * 0x9e3779b97f4a7c15;
+  std::uint64_t bits = 0;
+  for (const unsigned shift : {40U, 46U, 52U, 58U}) bits |= std::uint64_t{1} << ((mixed >> shift) & 63U);
+  return bits;
+}
+
 /// The lists of a block before their checksums are known. Each list is followed by room for its checksum.
 struct EncodedLists {
   std::string bytes;
@@ -241,7 +251,7 @@ bool Directory::isConsistent(std::size_t lists_offset) const {
 
 std::size_t Directory::memoryUsage() const {
   return sizeof(Directory) + lists_.size() * sizeof(List) + continuations_.size() * sizeof(Continuation) +
-         groups_.size() * sizeof(Group);
+         groups_.size() * sizeof(Group) + filter_.size() * sizeof(std::uint64_t);
 }
 
 /// A channel with several lists belongs to no group, so that `select` can still choose among them.
@@ -258,6 +268,10 @@ std::size_t Directory::endOfGroup(std::size_t first) const {
 
 void Directory::condense(const Hasher& hasher) {
   if (std::exchange(is_condensed_, true)) return;
+  constexpr std::size_t kListsPerWord = 8;
+  filter_.resize(lists_.size() / kListsPerWord + 1);
+  for (const auto& list : lists_) filter_[filterWordOf(list.hash, filter_.size())] |= filterBitsOf(list.hash);
+
   std::vector<List> kept;
   auto continuations = continuations_;
   auto continuation = continuations.begin();
@@ -318,6 +332,7 @@ Slice Directory::sliceOf(std::size_t list) const {
 
 Range Directory::select(Hash hash, Range range, Direction direction, std::size_t limit,
                         std::vector<Slice>& slices) const {
+  if (!filter_.empty() && (filterBitsOf(hash) & ~filter_[filterWordOf(hash, filter_.size())]) != 0) return range;
   if (selectGroup(hash, slices)) return range;
   const auto found = std::ranges::equal_range(lists_, hash, {}, &List::hash);
   auto first = static_cast<std::size_t>(found.begin() - lists_.begin());

@@ -110,9 +110,13 @@ class Directory {
   [[nodiscard]] std::size_t blockSize() const { return block_size_; }
   [[nodiscard]] std::size_t memoryUsage() const;
 
-  /// Keeps one entry for each *group* of up to 128 consecutive lists, which needs about 2% of the memory. A query must
-  /// then read about 2 kB of the block even if its channel has no events there. Does nothing the second time.
+  /// Keeps one entry for each *group* of up to 128 consecutive lists, and a Bloom filter of their hashes. That needs
+  /// about 15% of the memory. A query then reads about 2 kB of the block for each channel that has events there, and
+  /// for 3% of the others. Does nothing the second time.
   void condense(const Hasher& hasher);
+  /// Reduces a condensed directory to about 2% of its original memory. A query then reads a group for every channel.
+  void dropFilter() { filter_ = std::vector<std::uint64_t>(); }
+  [[nodiscard]] bool isCondensed() const { return is_condensed_; }
 
   /// Appends the slices that hold the locations of `hash` in `range`, and returns the range that they cover. The search
   /// starts at the oldest event for Forward and at the newest for Backward. It may stop once the slices hold `limit`
@@ -150,6 +154,7 @@ class Directory {
   std::vector<List> lists_;
   std::vector<Continuation> continuations_;
   std::vector<Group> groups_;
+  std::vector<std::uint64_t> filter_;  ///< each hash sets four bits of one word
 };
 
 }  // namespace sse::log_index

@@ -47,11 +47,16 @@ void BlockBuilder::dropUpTo(std::uint64_t number) {
   advance(number);
 }
 
+void BlockBuilder::limitMemory(std::size_t bytes) {
+  constexpr std::size_t kMinEntries = 8192;  // each block has costs of its own
+  max_entries_ = std::max(bytes / sizeof(Node), kMinEntries);
+}
+
 std::optional<std::uint64_t> BlockBuilder::completeUpTo() const {
   constexpr std::uint64_t kMaxEntriesPerNumber = 4;
   if (nodes_.empty()) return std::nullopt;
   auto upto = ((nodes_.front().entry.location.number - 1) / span_ + 1) * span_;
-  if (const auto limit = span_ * kMaxEntriesPerNumber; nodes_.size() >= limit)
+  if (const auto limit = std::min<std::uint64_t>(span_ * kMaxEntriesPerNumber, max_entries_); nodes_.size() >= limit)
     upto = std::min(upto, nodes_[limit - 1].entry.location.number);
   return upto <= range_.upto ? std::optional(upto) : std::nullopt;
 }

@@ -42,10 +42,12 @@ class BlockBuilder {
   void advance(std::uint64_t number);
   /// Forgets the events up to `number`, which may be beyond the last one added.
   void dropUpTo(std::uint64_t number);
+  /// Ends blocks early if their events would need more memory than this.
+  void limitMemory(std::size_t bytes);
 
   /// Returns the event number at which the first block ends, once all of its events have been added. Blocks end at
   /// multiples of the span, so that all nodes choose the same ranges. They end earlier if events with many channels
-  /// would make them too large.
+  /// would make them too large, or if memory is short.
   [[nodiscard]] std::optional<std::uint64_t> completeUpTo() const;
   /// Encodes the events up to `upto`, which must be in `range()`. Call `dropUpTo` when the block is stored.
   [[nodiscard]] Block encode(std::uint64_t upto) const;
@@ -67,6 +69,7 @@ class BlockBuilder {
 
   Hasher hasher_;
   std::uint64_t span_;
+  std::size_t max_entries_ = SIZE_MAX;
   Range range_;
   std::deque<Node> nodes_;
   std::uint64_t dropped_ = 0;           ///< how many nodes were removed from the front

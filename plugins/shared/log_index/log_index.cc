@@ -82,16 +82,28 @@ void LogIndex::addBlock(Directory directory) {
 
 void LogIndex::limitMemory(std::size_t bytes) {
   max_bytes_ = bytes;
+  tail_.limitMemory(bytes / 2);
   condenseIfNeeded();
 }
 
 /// Starts with the oldest blocks, because most readers want recent events.
 void LogIndex::condenseIfNeeded() {
-  for (auto block = blocks_.begin(); block != blocks_.end() && memoryUsage() > max_bytes_; ++block) {
-    directory_bytes_ -= block->second.memoryUsage();
-    block->second.condense(hasher_);
-    directory_bytes_ += block->second.memoryUsage();
-  }
+  // A burst can make the tail exceed its half for a moment, whereas condensing cannot be undone.
+  const std::size_t room = max_bytes_ - std::min(tail_.memoryUsage(), max_bytes_ / 2);
+  const auto shrink_with = [&](auto step) {
+    for (auto block = blocks_.begin(); block != blocks_.end() && directory_bytes_ > room; ++block) {
+      directory_bytes_ -= block->second.memoryUsage();
+      step(block->second);
+      directory_bytes_ += block->second.memoryUsage();
+    }
+  };
+  shrink_with([this](Directory& directory) { directory.condense(hasher_); });
+  shrink_with([](Directory& directory) { directory.dropFilter(); });
+}
+
+std::size_t LogIndex::condensedCount() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(blocks_, [](const auto& block) { return block.second.isCondensed(); }));
 }
 
 void LogIndex::discard(Range block) {

@@ -96,7 +96,8 @@ class LogIndex {
   void addBlock(Directory directory);
   /// Forgets the block with this range, because it is damaged or no longer stored.
   void discard(Range block);
-  /// Condenses directories (see Directory::condense) whenever the index needs more memory than this.
+  /// Keeps the index within `bytes` as far as possible, by ending blocks early and condensing their directories (see
+  /// Directory::condense).
   void limitMemory(std::size_t bytes);
   /// The oldest range before the tail that no block covers. Rebuild it with a BlockBuilder.
   [[nodiscard]] std::optional<Range> firstMissing() const;
@@ -111,6 +112,7 @@ class LogIndex {
   /// The range of the tail. The next event to add is the first one above `tail().upto`.
   [[nodiscard]] Range tail() const { return tail_.range(); }
   [[nodiscard]] std::size_t blockCount() const { return blocks_.size(); }
+  [[nodiscard]] std::size_t condensedCount() const;
   /// Bytes of memory that the directories and the tail use.
   [[nodiscard]] std::size_t memoryUsage() const { return directory_bytes_ + tail_.memoryUsage(); }
 

@@ -412,6 +412,7 @@ Status EventFile::takeStatus() {
   index_->locked([&](const log_index::LogIndex& index) {
     status.index_bytes = index.memoryUsage();
     status.index_blocks = index.blockCount();
+    status.condensed_blocks = index.condensedCount();
   });
   status.repairs = tables_->index_writer.takeRepairs();
   status.keys = tables_->keys.table().size();

@@ -47,6 +47,7 @@ struct Stored {
 struct Status {
   std::size_t index_bytes = 0;  ///< memory used by the channel index
   std::size_t index_blocks = 0;
+  std::size_t condensed_blocks = 0;
   std::vector<log_index::Range> repairs;  ///< parts of the index that were missing or damaged
   std::size_t keys = 0;
   std::size_t evicted_keys = 0;

@@ -126,6 +126,8 @@ struct EventReader::Database {
     // Other readers wait while this page is read, so limit the candidates that it examines. Many of them may turn out
     // to be erased or to belong to other channels.
     constexpr std::size_t kMaxCandidates = 65'536;
+    // In condensed blocks, a step can read a lot and find nothing.
+    constexpr std::size_t kMinCandidatesPerStep = 2048;
     if (query.range.empty()) return {query.range.upto, selectNumber(lost)};
     const ChannelNames names(channels.begin(), channels.end());
     const auto queried = describe(channels);
@@ -143,7 +145,7 @@ struct EventReader::Database {
         if (row.next() && visibility.isFor(names, row)) collector.add(row);
         if (collector.full()) return {location.number, page_lost};
       }
-      candidates += found.locations.size();
+      candidates += std::max(found.locations.size(), kMinCandidatesPerStep);
       query.range.after = found.range.upto;
     }
     return {query.range.after, page_lost};

@@ -301,6 +301,7 @@ class Disk final : public Transport {
           if (stored) {
             group_limit_ = kUnlimited;
             acknowledge(*group, *stored);
+            storeBlockSoon();
           } else if (stored.error().code == Code::LimitReached && group->size() > 1) {
             group_limit_ = group->size() / 2;
             maintenance_due_ = true;
@@ -312,6 +313,16 @@ class Disk final : public Transport {
           }
           work();
         });
+  }
+
+  /// A completed block of the index uses much memory until maintenance stores it, so it does not wait for the timer.
+  /// If the disk has no room for it, the timer retries.
+  void storeBlockSoon() {
+    if (!writer_) return;
+    const auto after = writer_->index()->locked([](const log_index::LogIndex& index) {
+      return index.hasNextBlock() ? std::optional(index.tail().after) : std::nullopt;
+    });
+    if (std::exchange(completed_block_, after) != after && after) maintenance_due_ = true;
   }
 
   /// The journal receives the events before their publishers receive a response.
@@ -423,6 +434,7 @@ class Disk final : public Transport {
   }
 
   Host* host_ = nullptr;
+  std::optional<std::uint64_t> completed_block_;  ///< the start of the block that `storeBlockSoon` has last seen
   DiskConfig config_;
   std::optional<Lifetime> alive_;  ///< exists while the plugin runs
   std::vector<Registration> subscriptions_;

@@ -10,6 +10,8 @@ StatusReporter::StatusReporter(Host& host)
     : host_(host),
       index_bytes_(host.metrics().gauge("sse_log_index_bytes", "Memory used by the log's channel index.")),
       index_blocks_(host.metrics().gauge("sse_log_index_blocks", "Stored blocks of the log's channel index.")),
+      condensed_blocks_(host.metrics().gauge("sse_log_index_condensed_blocks",
+                                             "Blocks of the channel index that are slower to search, to save memory.")),
       repairs_(host.metrics().counter("sse_log_index_repairs_total",
                                       "Missing or damaged index blocks that were found and are rebuilt from the log.")),
       keys_(host.metrics().gauge("sse_disk_keys", "Idempotency keys that the disk transport holds in memory.")),
@@ -23,6 +25,7 @@ void StatusReporter::report(const Status& status, bool scrubs_values) {
   erasing_.set(status.erasing || scrubs_values ? 1 : 0);
   index_bytes_.set(static_cast<std::int64_t>(status.index_bytes));
   index_blocks_.set(static_cast<std::int64_t>(status.index_blocks));
+  condensed_blocks_.set(static_cast<std::int64_t>(status.condensed_blocks));
   repairs_.add(status.repairs.size());
   keys_.set(static_cast<std::int64_t>(status.keys));
   evicted_keys_.add(status.evicted_keys);

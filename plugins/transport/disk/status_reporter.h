@@ -18,6 +18,7 @@ class StatusReporter {
   Host& host_;
   Gauge& index_bytes_;
   Gauge& index_blocks_;
+  Gauge& condensed_blocks_;
   Counter& repairs_;
   Gauge& keys_;
   Counter& evicted_keys_;

@@ -26,6 +26,8 @@ BatchRead readOf(const log_index::Candidates& found, log_index::Direction direct
 IndexMetrics::IndexMetrics(Metrics& metrics)
     : bytes(metrics.gauge("sse_log_index_bytes", "Memory used by the log's channel index.")),
       blocks(metrics.gauge("sse_log_index_blocks", "Stored blocks of the log's channel index.")),
+      condensed(metrics.gauge("sse_log_index_condensed_blocks",
+                              "Blocks of the channel index that are slower to search, to save memory.")),
       repairs(metrics.counter("sse_log_index_repairs_total",
                               "Missing or damaged index blocks that were found and are rebuilt from the log.")) {}
 
@@ -58,6 +60,7 @@ void BatchIndex::resume() {
 void BatchIndex::updateMetrics() {
   metrics_.bytes.set(static_cast<std::int64_t>(index_.memoryUsage()));
   metrics_.blocks.set(static_cast<std::int64_t>(index_.blockCount()));
+  metrics_.condensed.set(static_cast<std::int64_t>(index_.condensedCount()));
 }
 
 /// Starts the next background step. New blocks come before repairs, because they use memory until they are stored.

@@ -21,6 +21,7 @@ struct IndexMetrics {
   explicit IndexMetrics(Metrics& metrics);
   Gauge& bytes;
   Gauge& blocks;
+  Gauge& condensed;
   Counter& repairs;
 };
 

@@ -51,6 +51,7 @@ for (const transport of [transports.disk, transports.redisBatches]) {
         return Math.max(bytes, 16 * keys) <= 0.03 * limit;
       });
 
+      assert.ok((await node.metric('sse_log_index_condensed_blocks')) > 0);
       await publishRound(node, rounds - 1); // a retry, which must not be stored again
       await publishRound(node, rounds);
       for (const user of [0, 777, users - 1]) {

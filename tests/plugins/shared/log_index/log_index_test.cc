@@ -87,7 +87,7 @@ class IndexModel {
 
   void step(LogIndex& node) {
     const auto choice = below(100);
-    if (choice < 2) return node.limitMemory(below(3) == 0 ? SIZE_MAX : below(node.memoryUsage()));
+    if (choice < 2) return node.limitMemory(below(3) == 0 ? SIZE_MAX : node.memoryUsage() >> below(12));
     if (choice < 30) return append();
     if (choice < 55) return follow(node, below(3) == 0 ? anyNumber() : last_);
     if (choice < 73) return storeNextBlock(node);
@@ -339,6 +339,49 @@ TEST_CASE("an index of ten times its memory limit stays below it, and finds each
     REQUIRE(found.size() == 1);
     REQUIRE(found.front().number == number);
   }
+}
+
+TEST_CASE("a condensed block is rarely read for other channels, until its filter must go too") {
+  const Hasher hasher("log");
+  LogIndex index(hasher, kDefaultSpan, 0);
+  for (std::uint64_t number = 1; number <= kDefaultSpan; ++number) {
+    const auto channel = std::to_string(number);
+    EventView event;
+    event.channel = channel;
+    index.add(event, {.number = number});
+  }
+  auto directory = Directory::decode(hasher, index.nextBlock()->bytes).value();
+  const auto reads_in_10000 = [&] {
+    std::vector<Slice> slices;
+    for (int i = 0; i < 10'000; ++i)
+      directory.select(hasher.channel("other/" + std::to_string(i)), directory.range(), Direction::Forward, 1, slices);
+    return std::ranges::count(slices, Slice::Content::Entries, &Slice::content);
+  };
+  const auto whole = directory.memoryUsage();
+  directory.condense(hasher);
+  CHECK(directory.memoryUsage() < whole * 16 / 100);
+  CHECK(reads_in_10000() < 400);
+  directory.dropFilter();
+  CHECK(directory.memoryUsage() < whole * 3 / 100);
+  CHECK(reads_in_10000() > 9'900);
+}
+
+TEST_CASE("blocks end early if their events would exceed the memory limit") {
+  constexpr std::size_t kLimit = 2 << 20;
+  const Hasher hasher("log");
+  LogIndex index(hasher, kDefaultSpan, 0);
+  index.limitMemory(kLimit);
+  EventView event;
+  event.channel = "a";
+  event.more_channels = "b\nc\nd\n";
+  std::size_t peak = 0;
+  for (std::uint64_t number = 1; number <= kDefaultSpan; ++number) {
+    index.add(event, {.number = number});
+    peak = std::max(peak, index.memoryUsage());
+    if (const auto block = index.nextBlock()) index.addBlock(*Directory::decode(hasher, block->bytes));
+  }
+  CHECK(peak <= kLimit);
+  CHECK_FALSE(index.firstMissing());
 }
 
 TEST_CASE("a page of a busy channel reads a small part of its block") {
