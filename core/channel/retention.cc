@@ -102,7 +102,7 @@ bool Retention::prepareView(std::string_view pattern, const VersionVector& arriv
   if (view->loops.readers == 0) store_.idle.touch(*view, now_us);
   const auto fill = fills_.find(view);
   if (fill == fills_.end()) return true;
-  if (!fill->second.advance(store_, {policies_.of(*view), limits_.backlog_bytes})) return false;
+  if (!fill->second.advance(store_, {policies_.of(*view), limits_.backlog_bytes}, forgotten_floor_)) return false;
   fills_.erase(fill);
   return true;
 }

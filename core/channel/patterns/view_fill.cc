@@ -11,11 +11,13 @@ bool belongsInViews(const Entry& entry) {
 
 }  // namespace
 
-bool ViewFill::advance(Store& store, const Config& config) {
+bool ViewFill::advance(Store& store, const Config& config, std::uint64_t forgotten_floor) {
   if (!searched_) {
     const auto add = [&](const StoredLog& channel) { addChannel(channel, config.policy.events); };
     const match::Pattern& pattern = store.views.patternOf(view_);
     searched_ = store.search(pattern, search_, pattern.mayBeSlow() ? kSlice / 32 : kSlice, add);
+    // A matching channel may have been evicted before the search reached it.
+    gone_ = std::max(gone_, std::min(forgotten_floor, head_));
     return false;
   }
   for (std::size_t step = 0; step < kSlice; ++step) {
@@ -30,10 +32,7 @@ bool ViewFill::advance(Store& store, const Config& config) {
 /// Only the `most` channels with the newest events can contribute to the view. Some extra channels are kept, because a
 /// channel's newest entry may be of a kind that views exclude.
 void ViewFill::addChannel(const StoredLog& channel, std::size_t most) {
-  gone_ = std::max(gone_, channel.floor());
-  view_.extras().lost.raise(channel.extra().lost.list());
-  auto& unplaced_at = view_.extras().loss.unplaced_at;
-  unplaced_at = std::max(unplaced_at, channel.extra().loss.unplaced_at);
+  addLosses(channel);
   const std::uint32_t count = channel.after(head_);
   if (count == 0) return;
   const auto position = channel.at(count - 1)->position();
@@ -42,6 +41,13 @@ void ViewFill::addChannel(const StoredLog& channel, std::size_t most) {
   const auto is_known = [&channel](const auto& each) { return each.second == channel.name(); };
   if (std::none_of(first, last, is_known)) next_.emplace_hint(last, position, channel.name());
   if (next_.size() / 2 > most + kSlice) left_out_ = next_.extract(next_.begin()).key();
+}
+
+void ViewFill::addLosses(const StoredLog& channel) {
+  gone_ = std::max(gone_, channel.floor());
+  view_.extras().lost.raise(channel.extra().lost.list());
+  auto& unplaced_at = view_.extras().loss.unplaced_at;
+  unplaced_at = std::max(unplaced_at, channel.extra().loss.unplaced_at);
 }
 
 bool ViewFill::addNewest(Store& store, const Config& config) {
@@ -54,6 +60,8 @@ bool ViewFill::addNewest(Store& store, const Config& config) {
   }
   const StoredLog* channel = store.find(newest.mapped());
   const std::uint32_t count = channel != nullptr ? channel->after(position) : 0;
+  // The channel has no older events, but it may have had some when the search found it.
+  if (channel != nullptr && count <= 1) addLosses(*channel);
   if (count == 0) {
     gone_ = std::max(gone_, position);
     return true;

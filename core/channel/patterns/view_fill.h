@@ -31,13 +31,15 @@ class ViewFill {
     Policy policy;
     std::size_t recent_bytes;  ///< size of the backlog allowed to a live reader; see StoredLog::push
   };
-  /// Examines about `kSlice` channels or events. Returns true if the view is complete.
-  bool advance(Store& store, const Config& config);
+  /// Examines about `kSlice` channels or events. Returns true if the view is complete. Evicted channels may have had
+  /// events up to the position `forgotten_floor`.
+  bool advance(Store& store, const Config& config, std::uint64_t forgotten_floor);
 
   static constexpr std::size_t kSlice = 256;
 
  private:
   void addChannel(const StoredLog& channel, std::size_t most);
+  void addLosses(const StoredLog& channel);
   /// Processes the newest remaining event. Returns false if the view cannot accept any more.
   bool addNewest(Store& store, const Config& config);
   void finish();

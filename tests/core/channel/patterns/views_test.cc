@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <doctest/doctest.h>
 #include <random>
 
@@ -102,6 +103,40 @@ TEST_CASE("events that a pattern's view omits are reported as lost") {
   CHECK(book.answer.lost);
   book.positions({view}, 1);
   CHECK_FALSE(book.answer.lost);
+}
+
+TEST_CASE("a view that is filled while channels and events are evicted reports each event that it lacks") {
+  constexpr std::size_t kChannels = 3 * channel::ViewFill::kSlice;
+  constexpr std::size_t kEvents = 2 * kChannels;
+  const std::string large(20'000, 'x');
+  for (const std::string_view cause : {"channels", "budget"}) {
+    for (const char* pattern : {"news/*", "*/eu"}) {
+      bool is_complete = false;
+      for (int steps = 1; !is_complete; ++steps) {
+        CAPTURE(cause);
+        CAPTURE(pattern);
+        CAPTURE(steps);
+        auto limits = test::limits(kEvents);
+        if (cause == "channels") limits.channels = kChannels + 1;
+        Book book(limits);
+        for (std::size_t i = 0; i < kEvents; ++i) book.publish("news/" + std::to_string(i % kChannels) + "/eu");
+        if (cause == "budget") limits.budget = book.journal.listing().totals().bytes;
+        book.journal.setLimits(limits);
+        for (int step = 0; step < steps; ++step) is_complete = book.journal.prepareView(named(pattern), book.now);
+        for (int i = 0; i < 3; ++i) book.publish("sport/" + std::to_string(i), large);
+
+        auto* const view = book.join(named(pattern));
+        const auto present = book.positions({view}, 0);
+        std::uint64_t missing = kEvents;
+        while (missing > 0 && std::ranges::binary_search(present, missing)) --missing;
+        if (steps == 1) REQUIRE(missing > 0);
+        if (missing == 0) continue;
+        book.positions({view}, missing - 1);
+        CHECK(book.answer.lost);
+        CHECK(book.journal.history().misses(view, {{test::kHere, missing - 1}}));
+      }
+    }
+  }
 }
 
 TEST_CASE("pattern views are created and removed without appearing in channel lists") {
