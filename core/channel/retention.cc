@@ -124,7 +124,7 @@ bool Retention::shrinkIdleViews(std::int64_t now_us) {
 /// limit, just as those events may exceed the history limits, so that a batch for many channels reaches the peers.
 bool Retention::makeRoom() {
   // Two, so that the number of channels falls while new ones are created.
-  if (evictChannelForMemory()) evictChannelForMemory();
+  if (evictChannelForMemory() != Eviction::None) evictChannelForMemory();
   while (store_.channels().size() >= limits_.channels) {
     const StoredLog* oldest = store_.idle.oldest();
     if (oldest == nullptr) return false;
@@ -192,24 +192,26 @@ const Entry& Retention::leastNeeded() const {
 
 /// Evicts the least recently used channel if it has no events left. One whose run is open or consists of Edits is
 /// passed over, because that state may exist nowhere else.
-bool Retention::evictChannelForMemory() {
+Retention::Eviction Retention::evictChannelForMemory() {
   // Empty channels go a little before events do. Otherwise they would gradually take the place of the history, because
   // each append evicts just enough events to fit.
   const std::size_t share = limits_.memory.history;
   StoredLog* log = evictableBytes() + unfreedBytes() > share - share / 16 ? store_.idle.oldestChannel() : nullptr;
-  if (log == nullptr) return false;
+  if (log == nullptr) return Eviction::None;
   // A channel that has just been used may be one that the current append has created and is about to fill. Age alone
   // must not protect it, because a node that reads its event log creates many thousands in that time.
-  if (store_.idle.channels() <= kMaxJustUsed && log->idle.last_used + kJustUsedUs > latest_us_) return false;
+  const bool is_just_used = log->idle.last_used + kJustUsedUs > latest_us_;
+  if (is_just_used && store_.idle.channels() <= kMaxJustUsed) return Eviction::None;
   if (log->run() != nullptr && (log->run()->edited || awaitsWriter(*log, latest_us_))) {
     store_.idle.touch(*log, latest_us_);
-    return true;
+    // If all channels are of this kind, the caller must stop when it meets them for the second time.
+    return is_just_used ? Eviction::None : Eviction::Passed;
   }
-  if (log->size() > 0) return false;
+  if (log->size() > 0) return Eviction::None;
   if (log->growth) forgetRunState(*log);
   forget(*log);
   ++losses_.channels;
-  return true;
+  return Eviction::Done;
 }
 
 /// Returns the oldest entry of the run that ended first, or null. Skips runs that peers or live readers have not had

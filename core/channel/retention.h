@@ -201,9 +201,14 @@ class Retention {
   /// Evicting an entry that is still in use frees nothing, so it counts until the next measurement sets a new share.
   [[nodiscard]] std::size_t unfreedBytes() const { return store_.unfreedBytes() - unfreed_before_; }
   [[nodiscard]] bool exceedsMemory() const { return evictableBytes() + unfreedBytes() > limits_.memory.history; }
-  /// Each of these does one step toward memory::Shares::history, and returns false if there is none to do.
+  /// Does one step toward memory::Shares::history, and returns false if there is none to do.
   bool evictEventForMemory();
-  bool evictChannelForMemory();
+  enum class Eviction : std::uint8_t {
+    None,    ///< another call is unlikely to free memory
+    Passed,  ///< a channel had to stay, but the next one may not
+    Done,
+  };
+  Eviction evictChannelForMemory();
   [[nodiscard]] const Entry& leastNeeded() const;
   void evictForBudget(const Entry& entry);
   void evictOldest(StoredLog& log);

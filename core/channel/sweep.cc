@@ -23,7 +23,12 @@ std::size_t Retention::Sweep::advance(std::size_t max) {
 
 std::size_t Retention::Sweep::sweepForMemory(std::size_t max) {
   std::size_t done = 0;
-  while (done < max && (owner_.evictChannelForMemory() || owner_.evictEventForMemory())) ++done;
+  for (; done < max; ++done) {
+    const Eviction eviction = owner_.evictChannelForMemory();
+    if (eviction == Eviction::Done) continue;
+    // Events must not wait until all open runs have been passed over, because there may be more than a sweep visits.
+    if (!owner_.evictEventForMemory() && eviction == Eviction::None) break;
+  }
   return done;
 }
 

@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
 #include <string>
 
+#include "channel/arrivals.h"
+#include "channel/runs/mark.h"
 #include "core/channel/book.h"
 
 using namespace sse;
@@ -87,6 +89,38 @@ TEST_CASE_FIXTURE(ShortOfMemory, "a burst of new channels stays within the share
     CHECK(totals().evictable <= kShare + kShare / 100);
     CHECK(totals().events > totals().channels * 8 / 10);
   }
+}
+
+TEST_CASE_FIXTURE(ShortOfMemory, "sweeps evict events and then stop, even if thousands of open runs have no readers") {
+  constexpr std::size_t kRuns = 3'000;
+  channel::Arrivals arrivals(journal, 0);
+  const std::string chunk(10'000, 'x');
+  std::uint64_t number = 0;
+  const auto receive = [&](const channel::EntryRef& entry) {
+    auto event = entry->view();
+    event.id = {test::kPeer, ++number};
+    arrivals.take({}, {&event, 1}, true, now);
+  };
+  for (std::size_t i = 0; i < kRuns; ++i) {
+    const auto name = "run/" + std::to_string(i);
+    channel::WriterMark mark{.step = channel::Step::Begin, .run = 1, .writer = 1, .count = 1, .timeout_ms = 600'000};
+    receive(channel::entryOf(name, mark));
+    mark.step = channel::Step::Piece;
+    mark.count = 2;
+    mark.to = chunk.size();
+    receive(channel::entryOf(name, mark, {}, chunk));
+  }
+  REQUIRE(totals().runs.growing == kRuns);
+  const auto before = totals().bytes;
+  REQUIRE(before > kRuns * chunk.size());
+
+  allowHistory(before / 2);
+  now += 1'000'000;
+  journal.sweep(now, kRuns / 2);
+  CHECK(totals().bytes < before * 9 / 10);
+  CHECK_FALSE(journal.sweep(now, 10 * kRuns));
+  CHECK(totals().bytes <= before / 2);
+  CHECK(totals().runs.growing == kRuns);
 }
 
 TEST_CASE_FIXTURE(ShortOfMemory, "evicting events that are still in use makes no room for new ones") {
