@@ -99,6 +99,7 @@ class LogIndex {
   /// Keeps the index within `bytes` as far as possible, by ending blocks early and condensing their directories (see
   /// Directory::condense).
   void limitMemory(std::size_t bytes);
+  [[nodiscard]] std::size_t memoryLimit() const { return max_bytes_; }
   /// The oldest range before the tail that no block covers. Rebuild it with a BlockBuilder.
   [[nodiscard]] std::optional<Range> firstMissing() const;
 

@@ -15,11 +15,11 @@ void IndexWriter::load(std::uint64_t last) {
   forget({last, kMaxNumber});
   const log_index::Range kept{blocks_.emptyUpTo(), last};
   index_.trim(kept.after);
+  applyMemoryLimit();
   for (const auto upto : blocks_.list()) {
     if (!kept.contains(upto)) continue;
     auto directory = blocks_.directory(upto);
     index_.locked([&](LogIndex& index) {
-      index.limitMemory(memory_.table_bytes);
       if (directory) index.addBlock(std::move(*directory));
       index.restartTail(upto);
     });
@@ -51,10 +51,14 @@ void IndexWriter::feed(Index& index, log_index::Range range) {
 bool IndexWriter::step() {
   const auto empty_upto = blocks_.emptyUpTo();
   index_.trim(empty_upto);
-  index_.locked([this](LogIndex& index) { index.limitMemory(memory_.table_bytes); });
+  applyMemoryLimit();
   forget({0, empty_upto});
   storeCompleted();
   return continueRebuild(empty_upto);
+}
+
+void IndexWriter::applyMemoryLimit() {
+  index_.locked([this](LogIndex& index) { index.limitMemory(memory_.table_bytes); });
 }
 
 /// Deletes what the index has stored about `range`. Writes nothing if there is no such data.
@@ -79,6 +83,7 @@ bool IndexWriter::continueRebuild(std::uint64_t empty_upto) {
     repairs_.push_back(*missing);
   }
   auto& [builder, end] = *rebuild_;
+  builder.limitMemory(memory_.table_bytes / 2);
   builder.dropUpTo(empty_upto);
   if (!builder.completeUpTo()) feed(builder, {builder.range().upto, end});
   while (builder.range().after < end) {

@@ -54,6 +54,7 @@ class IndexWriter {
 
   template <typename Index>
   void feed(Index& index, log_index::Range range);
+  void applyMemoryLimit();
   void forget(log_index::Range range);
   bool storeCompleted();
   bool continueRebuild(std::uint64_t empty_upto);

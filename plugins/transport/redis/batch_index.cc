@@ -135,6 +135,7 @@ void BatchIndex::store(log_index::Block block) {
 
 void BatchIndex::rebuild(log_index::Range missing) {
   if (!rebuilt_ || rebuilt_->range().after > missing.after) rebuilt_.emplace(index_.hasher(), span_, missing.after);
+  rebuilt_->limitMemory(index_.memoryLimit() / 2);
   rebuilt_->dropUpTo(missing.after);
   const auto scanned = rebuilt_->range().upto;
   if (const auto complete = rebuilt_->completeUpTo(); complete || scanned >= missing.upto) {

@@ -99,6 +99,8 @@ TEST_CASE("the keys and the channel index keep to the node's memory limit, also 
   SUBCASE("while it is open") { finishMaintenance(*file); }
   SUBCASE("after a restart") {
     file.reset();
+    SUBCASE("with its index") {}
+    SUBCASE("without an index, as after an upgrade") { folder.count("DELETE FROM index_block"); }
     file = folder.openWith(config);
     CHECK(file->takeStatus().index_bytes < 2 * kLimit);  // the newest events were indexed after the last block
     finishMaintenance(*file);
