@@ -6,7 +6,7 @@ import net from 'node:net';
 import { join } from 'node:path';
 import { call, json, publish } from '../../harness/http.mjs';
 import { freePort } from '../../harness/node.mjs';
-import { binary, root } from '../../harness/process.mjs';
+import { isSanitizedBuild, root } from '../../harness/process.mjs';
 import {
   attack, events, FakePeer, frame, hello, hello2, identity, number, tag, text, want,
 } from '../../harness/relay_peer.mjs';
@@ -14,7 +14,6 @@ import { scenario } from '../../harness/stage.mjs';
 import { until } from '../../harness/wait.mjs';
 
 const seed = Number(process.env.SSE_SEED ?? Math.floor(Math.random() * 2 ** 31));
-const sanitized = /\/(asan|tsan)\//.test(binary);
 const vectors = readFileSync(join(root, 'tests/plugins/discovery/gossip/vectors/vectors.json'), 'utf8');
 const captured = [...vectors.matchAll(/"([0-9a-f]{8,4000})"/g)].map(([, hex]) => Buffer.from(hex, 'hex'));
 
@@ -100,7 +99,7 @@ scenario(
     assert.ok(warnings.some((one) => one.id === 'gossip-packet-dropped' && one.about === '127.0.0.1'));
     assert.ok(warnings.length <= 64);
     await works(stage, node);
-    if (!sanitized) assert.ok(memory(node) - before < 64, `${before} MiB before, ${memory(node)} MiB after`);
+    if (!isSanitizedBuild) assert.ok(memory(node) - before < 64, `${before} MiB before, ${memory(node)} MiB after`);
   },
   { seconds: 90 },
 );
@@ -150,7 +149,7 @@ scenario(
     for (const socket of sockets) socket.destroy();
     await until('the links are gone', async () => (await node.metric('sse_relay_links')) === 0);
     await works(stage, node);
-    if (!sanitized) assert.ok(memory(node) - before < 64, `${before} MiB before, ${memory(node)} MiB after`);
+    if (!isSanitizedBuild) assert.ok(memory(node) - before < 64, `${before} MiB before, ${memory(node)} MiB after`);
   },
   { seconds: 90 },
 );

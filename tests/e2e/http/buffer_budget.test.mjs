@@ -4,13 +4,16 @@ import net from 'node:net';
 import { call, ndjson, publish, text } from '../../harness/http.mjs';
 import { connect, request } from '../../harness/http2.mjs';
 import { limitedCount } from '../../harness/memory_pressure.mjs';
-import { isSanitized } from '../../harness/request_costs.mjs';
+import { isSanitizedBuild } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { many, peakMemory } from '../../harness/tenants.mjs';
 import { until } from '../../harness/wait.mjs';
 
-/** This limit gives a budget of 32 MiB. Each test asks the node to buffer at least ten times as much. */
-const limits = { memory: '256MiB' };
+/**
+ * This limit gives a budget of 32 MiB. Each test asks the node to buffer at least ten times as much. A sanitizer's own
+ * memory would fill such a node, so it gets a higher limit, and with that the largest budget of 128 MiB.
+ */
+const limits = { memory: isSanitizedBuild ? '4GiB' : '256MiB' };
 const budgetMiB = 32;
 const clients = 400;
 const large = Buffer.alloc(900_000, 'x');
@@ -21,7 +24,7 @@ function watchGrowth(node) {
   const before = peakMemory(node);
   return () => {
     const growth = Math.round(peakMemory(node) - before);
-    assert.ok(isSanitized(node) || growth <= 2.5 * budgetMiB, `the node grew by ${growth} MiB`);
+    assert.ok(isSanitizedBuild || growth <= 2.5 * budgetMiB, `the node grew by ${growth} MiB`);
   };
 }
 

@@ -23,11 +23,13 @@ const post = (node, channel, bytes) =>
 const addBallast = (node) =>
   many(200, async (n) => assert.equal((await post(node, `table/ballast/${n}`, 500_000)).status, 200), 2);
 
-/** A scenario with a node that has ballast. A sanitizer keeps freed memory, so the usage says little with one. */
+/** By default, AddressSanitizer keeps up to 256 MiB of freed memory, so the usage would grow with every request. */
+const smallQuarantine = { ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:quarantine_size_mb=4` };
+
+/** A scenario with a node that has ballast. */
 function withBallast(name, body) {
   const withNode = async (stage) => {
-    const node = await stage.node(withTable);
-    if (isSanitized(node)) return;
+    const node = await stage.node(withTable, { env: smallQuarantine });
     await addBallast(node);
     await body(stage, node);
   };
@@ -77,8 +79,11 @@ withBallast(
     await many(120, (n) => post(node, `chat/${n % 60}`, 450_000), 2);
     const limit = Math.round((await node.status()).memory.used_bytes * 0.95);
     await setMemoryLimit(node, limit);
-    await until('the usage has fallen', async () => (await node.status()).memory.used_bytes < 0.83 * limit);
-    assert.ok((await limitedCount(node, 'event evicted')) > 0);
+    await until('events are evicted', async () => (await limitedCount(node, 'event evicted')) > 0);
+    // A sanitizer does not return freed memory to the system.
+    if (!isSanitized(node)) {
+      await until('the usage has fallen', async () => (await node.status()).memory.used_bytes < 0.83 * limit);
+    }
 
     await setMemoryLimit(node, undefined);
     const reader = await stage.subscribe(node, '/subscribe/chat/0', { lastEventId: first });

@@ -5,7 +5,7 @@ import { ask, durable } from '../../harness/durable.mjs';
 import { call, requestTo } from '../../harness/http.mjs';
 import { connect, request } from '../../harness/http2.mjs';
 import { merge } from '../../harness/node.mjs';
-import { binary } from '../../harness/process.mjs';
+import { isSanitizedBuild } from '../../harness/process.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { many, peakMemory } from '../../harness/tenants.mjs';
 import { certificateFor } from '../../harness/tls_node.mjs';
@@ -17,7 +17,7 @@ const config = merge(latest, { http: { threads: 1 }, stream: { send_buffer: '16K
 const smallBudget = merge(config, { stream: { stalled_budget: '4MiB' } });
 const large = (mark) => String(mark).padEnd(1_000_000, 'x');
 // A sanitizer keeps freed memory for a while.
-const measuresMemory = !/\/(asan|tsan)\//.test(binary);
+const measuresMemory = !isSanitizedBuild;
 
 /** Resolves to a response whose body nobody reads yet. */
 function stalled(stage, node, path, headers = {}) {

@@ -1,7 +1,7 @@
 // The overload scenario: three nodes are at 80% of their memory limit, one is killed, and then twice as many users
 // arrive as fit on the other two.
 import assert from 'node:assert/strict';
-import { binary } from '../process.mjs';
+import { isSanitizedBuild } from '../process.mjs';
 import { scenario } from '../stage.mjs';
 import { pause, until } from '../wait.mjs';
 import { measureBaseline } from './baseline.mjs';
@@ -31,7 +31,7 @@ const minShareAfterRecovery = 0.5;
 const usersPerStep = 20;
 
 /** Sanitizers keep freed memory. */
-const sanitized = /\/(asan|tsan)\//.test(binary) && 'another suite runs it, with another build';
+const sanitized = isSanitizedBuild && 'another suite runs it, with another build';
 
 const percent = (share) => `${(100 * share).toFixed(1)}%`;
 const inMiB = (usage) => Object.entries(usage).map(([part, bytes]) => `${part} ${(bytes / MiB).toFixed(1)}`);
