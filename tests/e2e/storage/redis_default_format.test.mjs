@@ -25,9 +25,15 @@ async function assertShared(stage, nodes, channel) {
   for (const reader of readers) assert.deepEqual(await reader.take(nodes.length), Object.keys(nodes));
 }
 
+/** A stream that opens after the node has noticed the loss, but before it has entered the new log, receives a `gap`. */
+async function awaitNewLog(node) {
+  await node.logged(/redis-other-log[^]*log-entered/);
+  await publish(node, '/publish/other', { data: 'the line is logged just before the change takes effect' });
+}
+
 async function flush(server, nodes) {
   await server.cli('flushall');
-  for (const node of nodes) await node.logged(/redis-other-log/);
+  for (const node of nodes) await awaitNewLog(node);
 }
 
 describe('the format of a Redis log', { concurrency: 3 }, () => {
@@ -130,7 +136,7 @@ describe('the format of a Redis log', { concurrency: 3 }, () => {
       await node.program.freeze();
       await flush(server, [old]);
       node.program.signal('SIGCONT');
-      await node.logged(/redis-other-log/);
+      await awaitNewLog(node);
       await assertShared(stage, [node, old], 'after');
     },
     { only: (release) => release.supports('redis-batches') },
@@ -146,7 +152,7 @@ describe('the format of a Redis log', { concurrency: 3 }, () => {
       await old.program.freeze();
       await flush(server, [node]);
       old.program.signal('SIGCONT');
-      await old.logged(/redis-other-log/);
+      await awaitNewLog(old);
       await assertShared(stage, [node, old], 'c');
       assert.equal(await formatOf(server), format);
     },
