@@ -151,7 +151,7 @@ int start(const config::CommandLine& line) {
   if (!signals.run()) std::_Exit(kSystem);
   node.stop();
   ready.log->write(Level::Info, "stopped", "stopped");
-  return ended(node, ready.sink, kOk);
+  return ended(node, ready.sink, node.hasFailed() ? kSystem : kOk);
 }
 
 int importFile(const config::CommandLine& line) {

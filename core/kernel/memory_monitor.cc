@@ -94,6 +94,16 @@ void MemoryMonitor::tick() {
   report();
 }
 
+void MemoryMonitor::makeRoom(std::size_t bytes) {
+  auto& budget = parts_.budget;
+  if (bytes == 0) return;
+  budget.sample();
+  if (budget.hasRoom(bytes, Pressure::EvictHistory)) return;
+  memory::releaseFreeMemory();
+  budget.sample();
+  shareWithJournal(true, bytes);
+}
+
 bool MemoryMonitor::releaseIfDue() {
   auto& budget = parts_.budget;
   if (budget.used() < percentOf(budget.limit(), kReleasePercent)) return false;
@@ -109,7 +119,7 @@ bool MemoryMonitor::releaseIfDue() {
   return true;
 }
 
-void MemoryMonitor::shareWithJournal(bool is_exact) {
+void MemoryMonitor::shareWithJournal(bool is_exact, std::size_t expected) {
   auto& budget = parts_.budget;
   auto& journal = parts_.replica.journal();
   const auto history = journal.listing().totals();
@@ -117,7 +127,7 @@ void MemoryMonitor::shareWithJournal(bool is_exact) {
   const auto shares =
       memory::sharesOf({.limit = budget.limit(),
                         .at_start = used_at_start_ + (parts_.replica.log() != nullptr ? kStorageBytes : 0),
-                        .used = budget.usedWithoutQueues(),
+                        .used = budget.usedWithoutQueues() + expected,
                         .history = history.evictable,
                         .values = values.bytes,
                         .run_state = history.runs.state_bytes,

@@ -38,13 +38,16 @@ class MemoryMonitor {
   /// Publishes the plugins' budgets if they have changed. Call it when the plugins have started, because a transport
   /// that opens a large event log needs them at once.
   void shareWithPlugins();
+  /// Evicts history if that is necessary to allocate `bytes` at once, faster than the samples could follow.
+  void makeRoom(std::size_t bytes);
   void stop() { timer_.cancel(); }
 
  private:
   void tick();
   /// Returns true if it has released the allocator's free memory, so that the usage is exact.
   bool releaseIfDue();
-  void shareWithJournal(bool is_exact);
+  /// `expected` is memory that counts as used although it has yet to be allocated.
+  void shareWithJournal(bool is_exact, std::size_t expected = 0);
   void shedStreams();
   void report();
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <csignal>
 #include <optional>
 #include <unistd.h>
 #include <utility>
@@ -149,7 +150,20 @@ presence::Presence::Parts Node::presenceParts() {
           .max_reported = static_cast<std::size_t>(parts_.values.integer("presence.events")),
           .tell = [this](const auto& moves) { api::publishMoves(moves, api_.shared(), replica_.appender()); },
           .groups = groups->withPresence(),
-          .in_groups = [groups](std::string_view channel) { return groups->hasPresence(channel); }};
+          .in_groups = [groups](std::string_view channel) { return groups->hasPresence(channel); },
+          .memory = {.limit = [this] { return memory_.limit(); },
+                     .make_room = [this](std::size_t bytes) { memory_monitor_.makeRoom(bytes); },
+                     .give_up = [this](std::size_t bytes) { giveUpOnPresence(bytes); }}};
+}
+
+/// Exiting lets a supervisor try again, when the lists may have shrunk.
+void Node::giveUpOnPresence(std::size_t needed) {
+  log_->write(Level::Error, "presence-too-large",
+              "the cluster's presence lists do not fit into this node's memory, so it shuts down; give it as much "
+              "memory as the other nodes",
+              {{"needed_bytes", std::to_string(needed)}, {"limit_bytes", std::to_string(memory_.limit())}});
+  has_failed_ = true;
+  ::kill(::getpid(), SIGTERM);
 }
 
 NodeApi::Parts Node::apiParts() {
@@ -614,7 +628,7 @@ void Node::notePeers() {
 }
 
 void Node::becomeReady() {
-  if (imports_.is_importing || !imports_.gate.problem().empty()) return;
+  if (has_failed_ || imports_.is_importing || !imports_.gate.problem().empty()) return;
   if (!cluster_.isSettled() || (replica_.log() != nullptr && !replica_.log()->isCurrent())) return;
   if (presence_sync_.exchange && !presence_sync_.exchange->isSettled()) return;
   if (presence_sync_.first_lists && presence_sync_.first_lists->delaysStart()) return;

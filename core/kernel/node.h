@@ -99,6 +99,8 @@ class Node {
   /// After `stop`, returns true if a plugin call is still blocked. Its thread keeps running, so the process must exit
   /// without destroying the node. [main]
   [[nodiscard]] bool leftBehind() const { return left_behind_; }
+  /// After `stop`, returns true if the node began the shutdown itself, because of an error that it has logged. [main]
+  [[nodiscard]] bool hasFailed() const { return has_failed_; }
 
  private:
   // The dependencies of each component.
@@ -131,6 +133,7 @@ class Node {
   void checkHealth();
   void notePeers();
   void becomeReady();
+  void giveUpOnPresence(std::size_t needed);
   void onImportGate(bool is_closed);
   void apply(const config::Values& values, const std::shared_ptr<const net::TlsContext>& tls);
 
@@ -188,6 +191,7 @@ class Node {
   Registration ticker_;
   Clock::time_point read_cgroup_at_;
   bool left_behind_ = false;
+  bool has_failed_ = false;
 };
 
 }  // namespace sse::kernel

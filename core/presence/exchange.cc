@@ -244,6 +244,9 @@ void Exchange::take(const NoticeArrived& message) {
 
 void Exchange::takeClients(Peer& peer, Notice& notice) {
   if (notice.begins) peer.list.emplace();
+  if (peer.list && !notice.ends && !parts_.presence.arriving().admitPart(notice.by, notice.begins, notice.list)) {
+    peer.list.reset();
+  }
   if (peer.list) {
     for (auto& client : notice.list) peer.list->try_emplace(keyOf(client), client);
     for (const auto& client : notice.here) peer.list->insert_or_assign(keyOf(client), client);

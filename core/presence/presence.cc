@@ -4,12 +4,14 @@
 #include <ctime>
 #include <utility>
 
+#include "sse/presence_part.h"
+
 namespace sse::presence {
 
-std::size_t Roster::bytesOf(const std::string& channel, const Clients::value_type& client) {
+std::size_t Roster::bytesOf(std::string_view channel, std::string_view client, std::string_view about) {
   // This includes the copies that are made when nodes exchange their full lists.
   constexpr std::size_t kOverhead = 450;
-  return kOverhead + channel.size() + client.first.size() + client.second.about.size();
+  return kOverhead + channel.size() + client.size() + about.size();
 }
 
 PresentClient Roster::rowOf(const std::string& channel, const Clients::value_type& client) {
@@ -24,7 +26,7 @@ bool Roster::enter(const Tag& node, const PresentClient& client) {
     seen.since = client.since;
     seen.about = client.about;
     ++size_;
-    bytes_ += bytesOf(client.channel, *entry);
+    bytes_ += bytesOf(client.channel, client.client, seen.about);
     ++versions_[versionIndex(client.channel)];
   }
   if (std::ranges::find(seen.nodes, node) == seen.nodes.end()) seen.nodes.push_back(node);
@@ -39,7 +41,7 @@ bool Roster::leave(const Tag& node, const PresentClient& client) {
   const auto seen = channel->second.find(client.client);
   if (seen == channel->second.end() || std::erase(seen->second.nodes, node) == 0) return false;
   if (!seen->second.nodes.empty()) return false;
-  bytes_ -= bytesOf(client.channel, *seen);
+  bytes_ -= bytesOf(client.channel, client.client, seen->second.about);
   channel->second.erase(seen);
   if (channel->second.empty()) channels.erase(channel);
   --size_;
@@ -115,6 +117,15 @@ std::size_t Roster::count(const PresentClient& client) const {
   return found == channels.end() ? 0 : found->second.size();
 }
 
+std::size_t Roster::growthFor(const std::vector<PresentClient>& clients) const {
+  const std::lock_guard lock(mutex_);
+  std::size_t bytes = 0;
+  for (const auto& client : clients) {
+    if (!has(client)) bytes += bytesOf(client.channel, client.client, client.about);
+  }
+  return bytes;
+}
+
 std::size_t Roster::size() const {
   const std::lock_guard lock(mutex_);
   return size_;
@@ -151,6 +162,8 @@ Presence::Presence(Parts parts)
   shown_.insert(shown_.end(), parts_.groups.begin(), parts_.groups.end());
   auto& bus = parts_.bus;
   subscriptions_.push_back(bus.subscribe<PeerPresence>([this](const PeerPresence& message) { take(message); }));
+  subscriptions_.push_back(bus.subscribe<PeerPresencePart>(
+      [this](const PeerPresencePart& part) { arriving_.admitPart(part.node, part.is_first, part.clients); }));
   subscriptions_.push_back(bus.subscribe<PresenceWanted>([this](const PresenceWanted& message) { take(message); }));
   subscriptions_.push_back(bus.subscribe<PresenceHeld>([this](const PresenceHeld& message) { take(message); }));
   subscriptions_.push_back(bus.subscribe<LinkChanged>([this](const LinkChanged& message) { take(message); }));
@@ -352,7 +365,7 @@ void Presence::publishAgain(std::vector<Move> moves) {
 void Presence::take(const PeerPresence& message) {
   const auto& [whole, here, gone] = message.change;
   if (whole) {
-    replace(message.node, here);
+    if (arriving_.admitList(message.node, here)) replace(message.node, here);
   } else {
     for (const auto& client : here) {
       if (!roster_.enter(message.node, client)) continue;
@@ -415,6 +428,7 @@ void Presence::link(const Tag& node) {
 }
 
 void Presence::lose(const Tag& node, Clock::time_point heard) {
+  arriving_.forget(node);
   if (linked_.erase(node) == 0) return;
   lost_[node] = {heard, parts_.control.now() + kGrace};
   if (watcher_ != nullptr) watcher_->lost();

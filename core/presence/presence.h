@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "presence/arriving_lists.h"
 #include "sse/bus.h"
 #include "sse/channel_pattern.h"
 #include "sse/event.h"
@@ -56,6 +57,8 @@ class Roster {
   [[nodiscard]] std::size_t size() const;
   /// Estimates the memory of all entries. Takes no lock.
   [[nodiscard]] std::size_t memoryUsage() const { return bytes_.load(std::memory_order_relaxed); }
+  /// Estimates the memory that these clients would add.
+  [[nodiscard]] std::size_t growthFor(const std::vector<PresentClient>& clients) const;
   /// A number that changes whenever the channel's list does. Channels share these counters, so it also changes at
   /// other times. Takes no lock.
   [[nodiscard]] std::uint32_t version(std::string_view channel) const { return versions_[versionIndex(channel)]; }
@@ -73,7 +76,7 @@ class Roster {
   };
   using Clients = std::map<std::string, Seen, std::less<>>;
   using Channels = std::map<std::string, Clients, std::less<>>;
-  static std::size_t bytesOf(const std::string& channel, const Clients::value_type& client);
+  static std::size_t bytesOf(std::string_view channel, std::string_view client, std::string_view about);
   static PresentClient rowOf(const std::string& channel, const Clients::value_type& client);
   [[nodiscard]] Channels& of(const PresentClient& client) { return client.about.empty() ? own_ : protocols_; }
 
@@ -144,6 +147,7 @@ class Presence {
     std::function<void(const std::vector<Move>& moves)> tell;      ///< publishes the moves as events. [control]
     std::vector<std::string> groups = {};                          ///< the channel groups with `presence` enabled
     std::function<bool(std::string_view channel)> in_groups = {};  ///< whether a channel is in such a group. [any]
+    ArrivingLists::Memory memory = {};
   };
   explicit Presence(Parts parts);
 
@@ -171,6 +175,8 @@ class Presence {
   void publishAgain(std::vector<Move> moves);
   /// Applies a peer's update of its client list. [control]
   void take(const PeerPresence& message);
+  /// For those who collect a peer's full list in parts. [control]
+  [[nodiscard]] ArrivingLists& arriving() { return arriving_; }
   /// Records that this node now receives updates from `node`. [control]
   void link(const Tag& node);
   /// Records that updates from `node` have stopped. `heard` is the time of the last contact. [control]
@@ -258,6 +264,7 @@ class Presence {
   Gauge& clients_;
   Counter& unreported_;
   Roster roster_;
+  ArrivingLists arriving_{parts_.bus, parts_.control, roster_, parts_.memory};
   std::atomic<std::size_t> max_bytes_ = SIZE_MAX;
 
   std::mutex mutex_;  ///< guards `noted_`

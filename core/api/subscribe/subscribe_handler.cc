@@ -230,18 +230,28 @@ void SubscribeHandler::open(const Request& request, Wanted&& wanted, const Decis
   begin(request, std::move(wanted), decision, joined, std::get<stream::Start>(std::move(found)));
 }
 
+std::vector<PresentClient> SubscribeHandler::joinsOf(const Wanted& wanted) const {
+  std::vector<PresentClient> joins;
+  if (wanted.options.tap == nullptr) joins = presentIn(parts_.presence, wanted.channels);
+  if (wanted.protocol) joins.insert(joins.end(), wanted.protocol->present.begin(), wanted.protocol->present.end());
+  return joins;
+}
+
 bool SubscribeHandler::mayJoin(const Request& request, const Wanted& wanted, const Decision& decision) const {
   const bool is_full = parts_.presence.isFull();
   if (!is_full && !parts_.user_rate.enabled()) return true;
-  std::size_t joins = wanted.protocol ? wanted.protocol->present.size() : 0;
-  if (wanted.options.tap == nullptr) joins += presentIn(parts_.presence, wanted.channels).size();
-  if (joins == 0) return true;
-  if (is_full) {
+  auto joins = joinsOf(wanted);
+  if (joins.empty()) return true;
+  for (auto& join : joins) {
+    if (join.client.empty()) join.client = request.client;
+  }
+  // A client that is still listed needs no memory. That is so after a page reload, or when it has to change nodes.
+  if (is_full && parts_.presence.roster().growthFor(joins) > 0) {
     parts_.admission.refuseJoin(request);
     return false;
   }
   const JoinRate rate{parts_.user_rate, parts_.counters.limited_user_rate, parts_.trusted_proxies, parts_.loop};
-  if (rate.admits(request, decision, joins)) return true;
+  if (rate.admits(request, decision, joins.size())) return true;
   parts_.admission.refuse(request, "presence: too many joins per second (limits.user_rate); retry later", 429);
   return false;
 }
@@ -342,10 +352,7 @@ void SubscribeHandler::begin(const Request& request, Wanted&& wanted, const Deci
   auto opening = openingOf(decision, std::move(upstream), parts_.loop.now());
   opening.kind = kind;
   opening.gzip = gzip;
-  if (!tap) opening.present = presentIn(parts_.presence, wanted.channels);
-  if (wanted.protocol) {
-    opening.present.insert(opening.present.end(), wanted.protocol->present.begin(), wanted.protocol->present.end());
-  }
+  opening.present = joinsOf(wanted);
   // No empty line follows the comment, because some clients would treat it as an event.
   if (!doubt.empty()) opening.greeting = ": " + doubt + "\n";
   opening.greeting += ignoredLine(ignored);

@@ -93,7 +93,9 @@ class SubscribeHandler {
   /// Opens a stream of current values. For such a stream, `check` calls this function instead of `open`.
   void checkValues(const Request& request, Wanted&& wanted, const Decision& decision);
 
-  /// Returns true if `limits.user_rate` allows the stream's joins. Otherwise, rejects the request temporarily.
+  /// Returns the presence entries that the stream would add. Their client ID is empty unless a protocol has set it.
+  [[nodiscard]] std::vector<PresentClient> joinsOf(const Wanted& wanted) const;
+  /// Returns true if the memory and `limits.user_rate` allow the joins. Otherwise, rejects the request temporarily.
   [[nodiscard]] bool mayJoin(const Request& request, const Wanted& wanted, const Decision& decision) const;
   /// Returns the requester for a request that waits for the event log. If the client disconnects, the request is ended
   /// and the requester's interest expires.

@@ -29,6 +29,7 @@
 #include "sse/metrics.h"
 #include "sse/option.h"
 #include "sse/plugin.h"
+#include "sse/presence_part.h"
 #include "sse/protocol.h"
 #include "sse/result.h"
 #include "sse/socket_stream.h"

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "sse/presence_part.h"
 #include "transport/relay/proof.h"
 
 namespace sse::relay {
@@ -141,6 +142,14 @@ void Inbound::takePresence(Present present) {
   auto& change = present.change;
   // A full presence list (`whole`) replaces all of the peer's clients, but may span several frames. Collect them until
   // the last frame, the only one with a nonzero `ticket`, so that the node never sees a partial list.
+  if (present.ticket == 0 && (change.whole || partial_list_)) {
+    hub_.host.bus().publish(PeerPresencePart{theirs_.tag, change.whole, change.here});
+    // The node may be shutting down because the list does not fit into its memory.
+    if (hub_.draining()) {
+      partial_list_.emplace();
+      return;
+    }
+  }
   if (partial_list_ && !change.whole) {
     std::ranges::move(change.here, std::back_inserter(partial_list_->here));
     std::ranges::move(change.gone, std::back_inserter(partial_list_->gone));

@@ -1,10 +1,9 @@
-// The tables that grow with the traffic of the whole cluster keep to the memory limit: idempotency keys, the index of an
-// event log, and the presence lists.
+// The tables that grow with the traffic of the whole cluster keep to the memory limit: idempotency keys, and the index of
+// an event log.
 import assert from 'node:assert/strict';
 import { startCluster } from '../../harness/cluster.mjs';
-import { call, ndjson, stream } from '../../harness/http.mjs';
-import { connect, subscribe } from '../../harness/http2.mjs';
-import { MiB, limitedCount, setMemoryLimit, setUsage, usageAt } from '../../harness/memory_pressure.mjs';
+import { call, ndjson } from '../../harness/http.mjs';
+import { setMemoryLimit, setUsage, usageAt } from '../../harness/memory_pressure.mjs';
 import { isSanitized } from '../../harness/request_costs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { transports } from '../../harness/transports.mjs';
@@ -74,39 +73,4 @@ scenario(
     await squeeze(node, async () => (await node.metric('sse_channel_keys_evicted_total')) > 0);
   },
   { seconds: 90 },
-);
-
-scenario(
-  'a large node admits no more clients to presence than its smallest peer can store',
-  async (stage) => {
-    const config = { presence: { channels: ['room/*'], events: 0 }, http2: { max_streams: 10_000 } };
-    const { nodes } = await startCluster(stage, transports.relay, { size: 2, config });
-    const [large, small] = nodes;
-    if (isSanitized(small)) return;
-    const limit = 64 * MiB;
-    await setMemoryLimit(small, limit);
-    const rooms = Array.from({ length: 60 }, (_, room) => `channel=room/${String(room).padStart(100, '0')}`);
-    const path = `/subscribe?${rooms.join('&')}`;
-
-    const session = await connect(stage, large);
-    for (let streams = 0; (await limitedCount(large, 'join rejected')) === 0; streams += 50) {
-      assert.ok(streams < 3000, 'expected the lists to be full by now');
-      await Promise.all(Array.from({ length: 50 }, () => subscribe(session, path)));
-    }
-    const clients = await large.metric('sse_presence_clients');
-    assert.ok(clients > 50_000, `expected room for 50,000 clients, got ${clients}`);
-    await until('the peer has all clients', async () => (await small.metric('sse_presence_clients')) >= clients);
-    assert.ok((await small.metric('sse_memory_used_bytes')) < limit);
-
-    for (const node of nodes) {
-      const rejected = await call(node, 'GET', '/subscribe/room/new', { headers: stream });
-      assert.match(rejected.body, /^: presence: the lists of clients fill .*\nretry: \d+\n$/);
-      await stage.subscribe(node, '/subscribe/news');
-    }
-    session.destroy();
-    await until('the clients have left', async () => (await small.metric('sse_presence_clients')) === 0);
-    await stage.subscribe(large, '/subscribe/room/new');
-    await until('a new client has joined', async () => (await small.metric('sse_presence_clients')) === 1);
-  },
-  { seconds: 180 },
 );

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "sse/bus.h"
+#include "sse/event.h"
+#include "sse/loop.h"
+#include "sse/presence.h"
+
+namespace sse::presence {
+
+class Roster;
+
+/// Decides whether the full lists that peers are sending fit into this node's memory. Owned by Presence. [control]
+///
+/// Nodes stop admitting clients when the lists fill half of the smallest ready node's memory. That cannot protect a
+/// smaller node that starts later, and such a node could only serve wrong lists. It gives up instead. A node that has
+/// been ready for kProbation never does, because all nodes could then give up at once, when a partition heals.
+class ArrivingLists {
+ public:
+  /// The share of the memory limit at which a node gives up. It is well above the half at which joins are rejected, so
+  /// that a node can always replace one of its own size.
+  static constexpr std::size_t kMaxPercent = 75;
+  /// A node does not wait indefinitely for its peers' lists, so they can arrive after it has become ready.
+  static constexpr Duration kProbation{60'000};
+
+  struct Memory {
+    std::function<std::size_t()> limit;
+    std::function<void(std::size_t bytes)> make_room;  ///< the lists are about to need this much more memory
+    std::function<void(std::size_t bytes)> give_up;    ///< the lists need at least this much; called at most once
+  };
+
+  /// Without `memory.limit`, all lists fit.
+  ArrivingLists(Bus& bus, const Loop& control, const Roster& roster, Memory memory);
+
+  /// Counts a part of the node's list. Returns false if the parts need not be collected any more.
+  bool admitPart(const Tag& node, bool is_first, const std::vector<PresentClient>& clients);
+  /// Returns true if the node's complete list may be stored.
+  [[nodiscard]] bool admitList(const Tag& node, const std::vector<PresentClient>& clients);
+  /// The rest of the node's list will not arrive.
+  void forget(const Tag& node) { bytes_.erase(node); }
+
+ private:
+  const Loop& control_;
+  const Roster& roster_;
+  const Memory memory_;
+  std::map<Tag, std::size_t> bytes_;  ///< what each incomplete list would add to the roster
+  std::optional<Clock::time_point> ready_at_;
+  bool has_given_up_ = false;
+  Registration on_state_;
+};
+
+}  // namespace sse::presence
