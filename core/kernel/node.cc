@@ -159,8 +159,8 @@ presence::Presence::Parts Node::presenceParts() {
 /// Exiting lets a supervisor try again, when the lists may have shrunk.
 void Node::giveUpOnPresence(std::size_t needed) {
   log_->write(Level::Error, "presence-too-large",
-              "the cluster's presence lists do not fit into this node's memory, so it shuts down; give it as much "
-              "memory as the other nodes",
+              "the cluster's presence lists do not fit into this node's memory, so it shuts down; give it more "
+              "memory",
               {{"needed_bytes", std::to_string(needed)}, {"limit_bytes", std::to_string(memory_.limit())}});
   has_failed_ = true;
   ::kill(::getpid(), SIGTERM);

@@ -31,8 +31,8 @@ bool ArrivingLists::admitPart(const Tag& node, bool is_first, const std::vector<
   }
   const std::size_t growth = std::max(largest, sum / 2);
   const std::size_t needed = roster_.memoryUsage() + growth;
-  const bool is_established = ready_at_ && control_.now() >= *ready_at_ + kProbation;
-  if (!is_established && needed > memory_.limit() / 100 * kMaxPercent) {
+  const bool may_give_up = isOnProbation() && !stored_.contains(node) && bytes_[node] > 0;
+  if (may_give_up && needed > memory_.limit() / 100 * kMaxPercent) {
     has_given_up_ = true;
     memory_.give_up(needed);
     return false;
@@ -44,6 +44,7 @@ bool ArrivingLists::admitPart(const Tag& node, bool is_first, const std::vector<
 bool ArrivingLists::admitList(const Tag& node, const std::vector<PresentClient>& clients) {
   const bool fits = admitPart(node, true, clients);
   forget(node);
+  if (isOnProbation()) stored_.insert(node);
   return fits;
 }
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "sse/bus.h"
@@ -18,8 +19,9 @@ class Roster;
 /// Decides whether the full lists that peers are sending fit into this node's memory. Owned by Presence. [control]
 ///
 /// Nodes stop admitting clients when the lists fill half of the smallest ready node's memory. That cannot protect a
-/// smaller node that starts later, and such a node could only serve wrong lists. It gives up instead. A node that has
-/// been ready for kProbation never does, because all nodes could then give up at once, when a partition heals.
+/// smaller node that starts later, and such a node could only serve wrong lists. It gives up instead, but only over
+/// the first list of a peer, and not once it has been ready for kProbation. Otherwise all nodes could give up at once,
+/// for example when a partition heals.
 class ArrivingLists {
  public:
   /// The share of the memory limit at which a node gives up. It is well above the half at which joins are rejected, so
@@ -45,10 +47,13 @@ class ArrivingLists {
   void forget(const Tag& node) { bytes_.erase(node); }
 
  private:
+  [[nodiscard]] bool isOnProbation() const { return !ready_at_ || control_.now() < *ready_at_ + kProbation; }
+
   const Loop& control_;
   const Roster& roster_;
   const Memory memory_;
   std::map<Tag, std::size_t> bytes_;  ///< what each incomplete list would add to the roster
+  std::set<Tag> stored_;              ///< the peers whose list has been admitted during the probation
   std::optional<Clock::time_point> ready_at_;
   bool has_given_up_ = false;
   Registration on_state_;

@@ -139,7 +139,7 @@ void Exchange::settle() {
   const auto now = parts_.control.now();
   const bool known = std::ranges::all_of(peers_, [](const auto& each) { return each.second.whole; });
   const bool answered = returned_ >= begun_ && now >= begun_ + kAnswer && known;
-  if (!answered && now < begun_ + kTimeout) {
+  if (!answered && now < std::min(std::max(begun_, last_part_) + kTimeout, begun_ + kMaxWait)) {
     start_ = parts_.control.after(kListen, [this] { settle(); });
     return;
   }
@@ -199,7 +199,10 @@ void Exchange::take(const PresenceChanged& message) {
 
 /// Ignores requests while the list is being sent. A peer that missed the first part will request the list again.
 void Exchange::sendList() {
-  if (!std::exchange(telling_, true)) parts_.bus.publish(PresenceWanted{parts_.own});
+  if (std::exchange(telling_, true)) return;
+  // Building a large list takes longer than kAnswer, so a new node must first hear that there is one to wait for.
+  send({});
+  pace_ = parts_.control.after(kSoon, [this] { parts_.bus.publish(PresenceWanted{parts_.own}); });
 }
 
 void Exchange::sendPart() {
@@ -243,7 +246,9 @@ void Exchange::take(const NoticeArrived& message) {
 }
 
 void Exchange::takeClients(Peer& peer, Notice& notice) {
-  if (notice.begins) peer.list.emplace();
+  // Every node receives the lists that a new node has asked for. Collecting them again would double their memory.
+  if (notice.begins && !peer.whole) peer.list.emplace();
+  if (!peer.whole && !notice.list.empty()) last_part_ = parts_.control.now();
   if (peer.list && !notice.ends && !parts_.presence.arriving().admitPart(notice.by, notice.begins, notice.list)) {
     peer.list.reset();
   }

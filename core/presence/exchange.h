@@ -50,8 +50,9 @@ class Exchange {
  public:
   static constexpr Duration kBeat{2'000};
   static constexpr Duration kSilence{10'000};
-  /// The maximum time that a starting node waits for the other nodes' lists.
+  /// How long a starting node waits for the next part of the other nodes' lists, and for all of them together.
   static constexpr Duration kTimeout{5'000};
+  static constexpr Duration kMaxWait{30'000};
   static constexpr std::size_t kPart = std::size_t{64} << 10;  ///< approximate bytes of client data per notice
 
   struct Parts {
@@ -110,8 +111,9 @@ class Exchange {
   /// the sequence number that Presence gave the change (its ticket).
   std::deque<std::pair<std::uint64_t, std::uint64_t>> open_;
   Clock::time_point begun_{};
-  Clock::time_point returned_{};  ///< when this node last received one of its own notices
-  int unheard_ = 0;               ///< heartbeats sent since `returned_`
+  Clock::time_point last_part_{};  ///< when a part of an awaited list last arrived
+  Clock::time_point returned_{};   ///< when this node last received one of its own notices
+  int unheard_ = 0;                ///< heartbeats sent since `returned_`
   bool settled_ = false;
   std::vector<PresentClient> list_;  ///< this node's full list, while it is being sent
   std::size_t reported_ = 0;         ///< number of clients in `list_` that have been sent

@@ -142,6 +142,12 @@ bool isTooLong(const PresentClient& client) {
   return client.channel.size() > 2048 || client.client.size() > 256 || client.about.size() > 8192;
 }
 
+std::size_t bytesOf(const std::vector<PresentClient>& clients) {
+  std::size_t bytes = 0;
+  for (const auto& each : clients) bytes += Roster::bytesOf(each.channel, each.client, each.about);
+  return bytes;
+}
+
 }  // namespace
 
 Presence::Presence(Parts parts)
@@ -175,9 +181,15 @@ bool Presence::hasPresence(std::string_view channel) const {
   return parts_.in_groups && parts_.in_groups(channel);
 }
 
+void Presence::setMemoryLimit(std::size_t bytes) {
+  joins_.setMemoryLimit(bytes);
+  joins_.release(confirmed_ticket_, parts_.control.now());
+}
+
 void Presence::note(std::vector<PresentClient> clients, bool here, bool chosen, std::function<void()> known) {
   // Peers would reject the whole message because of one oversized entry.
   std::erase_if(clients, isTooLong);
+  if (here) joins_.noteQueued(bytesOf(clients));
   bool first = false;
   {
     const std::lock_guard lock(mutex_);
@@ -225,7 +237,9 @@ void Presence::takeNoted() {
     noted.swap(noted_);
   }
   std::vector<Move> moves;
+  std::size_t queued = 0;
   for (auto& [clients, here, chosen, known] : noted) {
+    if (here) queued += bytesOf(clients);
     for (auto& client : clients) {
       const bool may_return = chosen || !client.about.empty();
       if (may_return && !here) {
@@ -235,7 +249,10 @@ void Presence::takeNoted() {
       }
     }
   }
+  const std::size_t before = roster_.memoryUsage();
   change(std::move(moves));
+  const std::size_t added = std::max(roster_.memoryUsage(), before) - before;
+  joins_.noteStored(queued, added, last_ticket_, parts_.control.now());
   schedulePoll();
   for (auto& each : noted) {
     if (each.known) whenReplicated(std::move(each.known));
@@ -248,8 +265,16 @@ void Presence::whenReplicated(std::function<void()> known) {
   expire();
 }
 
+void Presence::take(const PresenceWanted& message) {
+  auto clients = roster_.of(parts_.own);
+  // The list is copied once more on its way to the peers.
+  if (parts_.memory.make_room) parts_.memory.make_room(bytesOf(clients) / 2);
+  parts_.bus.publish(PresenceChanged{++last_ticket_, message.node, {.whole = true, .here = std::move(clients)}});
+}
+
 void Presence::take(const PresenceHeld& message) {
   confirmed_ticket_ = message.ticket;
+  joins_.release(confirmed_ticket_, parts_.control.now());
   for (; !waiting_.empty() && waiting_.front().ticket <= message.ticket; waiting_.pop_front()) {
     waiting_.front().known();
   }
@@ -425,11 +450,13 @@ void Presence::take(const LinkChanged& message) {
 void Presence::link(const Tag& node) {
   linked_.try_emplace(node, parts_.control.now());
   lost_.erase(node);
+  joins_.setPeers(linked_.size());
 }
 
 void Presence::lose(const Tag& node, Clock::time_point heard) {
   arriving_.forget(node);
   if (linked_.erase(node) == 0) return;
+  joins_.setPeers(linked_.size());
   lost_[node] = {heard, parts_.control.now() + kGrace};
   if (watcher_ != nullptr) watcher_->lost();
   schedulePoll();

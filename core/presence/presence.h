@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "presence/arriving_lists.h"
+#include "presence/join_budget.h"
 #include "sse/bus.h"
 #include "sse/channel_pattern.h"
 #include "sse/event.h"
@@ -57,6 +58,8 @@ class Roster {
   [[nodiscard]] std::size_t size() const;
   /// Estimates the memory of all entries. Takes no lock.
   [[nodiscard]] std::size_t memoryUsage() const { return bytes_.load(std::memory_order_relaxed); }
+  /// Estimates the memory of one entry.
+  [[nodiscard]] static std::size_t bytesOf(std::string_view channel, std::string_view client, std::string_view about);
   /// Estimates the memory that these clients would add.
   [[nodiscard]] std::size_t growthFor(const std::vector<PresentClient>& clients) const;
   /// A number that changes whenever the channel's list does. Channels share these counters, so it also changes at
@@ -76,7 +79,6 @@ class Roster {
   };
   using Clients = std::map<std::string, Seen, std::less<>>;
   using Channels = std::map<std::string, Clients, std::less<>>;
-  static std::size_t bytesOf(std::string_view channel, std::string_view client, std::string_view about);
   static PresentClient rowOf(const std::string& channel, const Clients::value_type& client);
   [[nodiscard]] Channels& of(const PresentClient& client) { return client.about.empty() ? own_ : protocols_; }
 
@@ -163,11 +165,10 @@ class Presence {
   [[nodiscard]] bool isFullyReported(std::size_t clients) const {
     return clients <= kMaxListed && clients <= parts_.max_reported;
   }
-  /// Every node stores all clients and cannot reject those of its peers, so `bytes` is the memory limit of the smallest
-  /// node. The clients may use half of it. [any]
-  void setMemoryLimit(std::size_t bytes) { max_bytes_.store(bytes / 2, std::memory_order_relaxed); }
+  /// Sets the memory limit of the smallest node; see JoinBudget. Call it a few times per second.
+  void setMemoryLimit(std::size_t bytes);
   /// Returns true if no further client should join. [any]
-  [[nodiscard]] bool isFull() const { return roster_.memoryUsage() >= max_bytes_.load(std::memory_order_relaxed); }
+  [[nodiscard]] bool isFull() const { return joins_.isFull(roster_.memoryUsage()); }
   /// Records that a stream on this node has opened (`here`) or closed. `chosen` is true if the client chose its own ID.
   /// Calls `known` when all linked nodes have the change, or after kTimeout. [any]
   void note(std::vector<PresentClient> clients, bool here, bool chosen, std::function<void()> known = {});
@@ -246,10 +247,7 @@ class Presence {
   /// *ticket* is the sequence number of a change on this node. The peer had seen the changes up to ticket `known`.
   void correctEvents(const Move& of_peer, std::uint64_t known);
 
-  void take(const PresenceWanted& message) {
-    parts_.bus.publish(PresenceChanged{++last_ticket_, message.node, {.whole = true, .here = roster_.of(parts_.own)}});
-  }
-
+  void take(const PresenceWanted& message);
   void take(const LinkChanged& message);
   void take(const PresenceHeld& message);
   void expire();
@@ -265,7 +263,7 @@ class Presence {
   Counter& unreported_;
   Roster roster_;
   ArrivingLists arriving_{parts_.bus, parts_.control, roster_, parts_.memory};
-  std::atomic<std::size_t> max_bytes_ = SIZE_MAX;
+  JoinBudget joins_;
 
   std::mutex mutex_;  ///< guards `noted_`
   std::vector<Noted> noted_;

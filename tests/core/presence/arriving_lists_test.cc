@@ -80,3 +80,11 @@ TEST_CASE_FIXTURE(SmallNode, "arriving lists: a node that has been ready for a w
     CHECK(room == 900 * client_bytes);
   }
 }
+
+TEST_CASE_FIXTURE(SmallNode, "arriving lists: a node that serves does not give up over a new or returning peer") {
+  CHECK(lists.admitList(a, {}));
+  roster.replace(a, clients(0, 900));
+  CHECK(lists.admitList(b, {}));
+  CHECK(lists.admitList(a, clients(0, 950)));
+  CHECK(failures == 0);
+}

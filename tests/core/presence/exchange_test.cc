@@ -194,6 +194,21 @@ TEST_CASE("a long list is sent slowly in bounded parts, and changes overtake it"
   CHECK(transport.bytes < 2 * Exchange::kPart);
 }
 
+TEST_CASE("a new node waits for a list that takes longer than the timeout") {
+  constexpr std::size_t kClients = 25'000;
+  Transport transport;
+  Node a(transport, "a");
+  transport.loop.advance(kSecond);
+  const std::string channel = "room/" + std::string(2000, 'x');
+  for (std::size_t i = 0; i < kClients; ++i) a.presence.note({{channel, std::to_string(i), 1}}, true, false);
+  transport.loop.advance(kSecond);
+  const auto began = transport.loop.now();
+  Node b(transport, "b");
+  while (!b.settled) transport.loop.advance(Duration(50));
+  CHECK(transport.loop.now() - began > Exchange::kTimeout);
+  CHECK(b.presence.roster().size() == kClients);
+}
+
 TEST_CASE("a stream begins when all nodes list its client") {
   Transport transport;
   Node a(transport, "a");
