@@ -17,7 +17,31 @@ ArrivingLists::ArrivingLists(Bus& bus, const Loop& control, const Roster& roster
 
 bool ArrivingLists::admitPart(const Tag& node, bool is_first, const std::vector<PresentClient>& clients) {
   if (!memory_.limit) return true;
-  if (has_given_up_) return false;
+  const auto growth = count(node, is_first, clients);
+  if (!growth) return false;
+  // Making room can take long on a large node, and a list has hundreds of parts.
+  const std::size_t percent = *growth / std::max<std::size_t>(memory_.limit() / 100, 1);
+  if (std::exchange(percent_, percent) != percent) memory_.make_room(*growth);
+  return true;
+}
+
+bool ArrivingLists::admitList(const Tag& node, const std::vector<PresentClient>& clients) {
+  if (!memory_.limit) return true;
+  const auto growth = count(node, true, clients);
+  if (!growth) return false;
+  memory_.make_room(*growth);
+  forget(node);
+  noteKnown(node);
+  return true;
+}
+
+void ArrivingLists::noteKnown(const Tag& node) {
+  if (isOnProbation()) known_.insert(node);
+}
+
+std::optional<std::size_t> ArrivingLists::count(const Tag& node, bool is_first,
+                                                const std::vector<PresentClient>& clients) {
+  if (has_given_up_) return std::nullopt;
   if (is_first) forget(node);
   bytes_[node] += roster_.growthFor(clients);
 
@@ -31,21 +55,13 @@ bool ArrivingLists::admitPart(const Tag& node, bool is_first, const std::vector<
   }
   const std::size_t growth = std::max(largest, sum / 2);
   const std::size_t needed = roster_.memoryUsage() + growth;
-  const bool may_give_up = isOnProbation() && !stored_.contains(node) && bytes_[node] > 0;
+  const bool may_give_up = isOnProbation() && !known_.contains(node) && bytes_[node] > 0;
   if (may_give_up && needed > memory_.limit() / 100 * kMaxPercent) {
     has_given_up_ = true;
     memory_.give_up(needed);
-    return false;
+    return std::nullopt;
   }
-  memory_.make_room(growth);
-  return true;
-}
-
-bool ArrivingLists::admitList(const Tag& node, const std::vector<PresentClient>& clients) {
-  const bool fits = admitPart(node, true, clients);
-  forget(node);
-  if (isOnProbation()) stored_.insert(node);
-  return fits;
+  return growth;
 }
 
 }  // namespace sse::presence

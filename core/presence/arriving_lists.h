@@ -43,17 +43,22 @@ class ArrivingLists {
   bool admitPart(const Tag& node, bool is_first, const std::vector<PresentClient>& clients);
   /// Returns true if the node's complete list may be stored.
   [[nodiscard]] bool admitList(const Tag& node, const std::vector<PresentClient>& clients);
+  /// This node knows all of the peer's clients, so a later list of that peer is not its first.
+  void noteKnown(const Tag& node);
   /// The rest of the node's list will not arrive.
   void forget(const Tag& node) { bytes_.erase(node); }
 
  private:
+  /// Returns the memory that all incomplete lists will add, or nullopt if the node gives up.
+  std::optional<std::size_t> count(const Tag& node, bool is_first, const std::vector<PresentClient>& clients);
   [[nodiscard]] bool isOnProbation() const { return !ready_at_ || control_.now() < *ready_at_ + kProbation; }
 
   const Loop& control_;
   const Roster& roster_;
   const Memory memory_;
   std::map<Tag, std::size_t> bytes_;  ///< what each incomplete list would add to the roster
-  std::set<Tag> stored_;              ///< the peers whose list has been admitted during the probation
+  std::set<Tag> known_;               ///< the peers whose clients have all been known during the probation
+  std::size_t percent_ = 0;           ///< the share of the limit for which room was last made
   std::optional<Clock::time_point> ready_at_;
   bool has_given_up_ = false;
   Registration on_state_;

@@ -200,9 +200,10 @@ void Exchange::take(const PresenceChanged& message) {
 /// Ignores requests while the list is being sent. A peer that missed the first part will request the list again.
 void Exchange::sendList() {
   if (std::exchange(telling_, true)) return;
-  // Building a large list takes longer than kAnswer, so a new node must first hear that there is one to wait for.
+  // Building a large list blocks this thread, which the transport also needs, for longer than kAnswer. A new node must
+  // first hear that there is a list to wait for, so takeOwn continues when this notice or a later one has returned.
+  build_after_ = number_ + 1;
   send({});
-  pace_ = parts_.control.after(kSoon, [this] { parts_.bus.publish(PresenceWanted{parts_.own}); });
 }
 
 void Exchange::sendPart() {
@@ -228,6 +229,7 @@ void Exchange::take(const NoticeArrived& message) {
   // After a reconnect, an older notice can arrive late.
   if (notice->number <= peer.number) return;
   if (fresh) parts_.presence.link(node);
+  if (notice->number == 1) parts_.presence.arriving().noteKnown(node);
   if (notice->number != peer.number + 1) {
     peer.whole = false;
     peer.list.reset();
@@ -277,6 +279,10 @@ void Exchange::takeOwn(const Notice& notice) {
   if (notice.leaves) {
     is_leave_delivered_ = true;
     return endFlush();
+  }
+  if (build_after_ && notice.number >= *build_after_) {
+    build_after_.reset();
+    parts_.bus.publish(PresenceWanted{parts_.own});
   }
   if (std::exchange(unheard_, 0) > kUnheard) parts_.bus.publish(WarningEnded{kWarning, ""});
   const auto now = parts_.control.now();

@@ -118,6 +118,7 @@ class Exchange {
   std::vector<PresentClient> list_;  ///< this node's full list, while it is being sent
   std::size_t reported_ = 0;         ///< number of clients in `list_` that have been sent
   bool telling_ = false;
+  std::optional<std::uint64_t> build_after_;  ///< the notice that must be delivered before `list_` is built
   bool is_leave_sent_ = false;
   bool is_leave_delivered_ = false;
   std::function<void()> flushed_;

@@ -31,12 +31,17 @@ struct SmallNode {
   Roster roster;
   const std::size_t client_bytes = roster.growthFor(clients(0, 1));
   std::size_t room = 0;
+  int room_calls = 0;
   int failures = 0;
   ArrivingLists lists{bus,
                       loop,
                       roster,
                       {.limit = [this] { return 1000 * client_bytes; },
-                       .make_room = [this](std::size_t bytes) { room = bytes; },
+                       .make_room =
+                           [this](std::size_t bytes) {
+                             room = bytes;
+                             ++room_calls;
+                           },
                        .give_up = [this](std::size_t /*bytes*/) { ++failures; }}};
 };
 
@@ -49,6 +54,13 @@ TEST_CASE_FIXTURE(SmallNode, "arriving lists: a node gives up once, at the part 
   CHECK_FALSE(lists.admitPart(a, false, clients(700, 100)));
   CHECK_FALSE(lists.admitList(b, clients(0, 1)));
   CHECK(failures == 1);
+}
+
+TEST_CASE_FIXTURE(SmallNode, "arriving lists: room is made for each percent of the limit, not for each part") {
+  for (int id = 0; id < 505; ++id) CHECK(lists.admitPart(a, id == 0, clients(id, 1)));
+  CHECK(room_calls == 50);
+  CHECK(lists.admitList(a, clients(0, 505)));
+  CHECK(room == 505 * client_bytes);
 }
 
 TEST_CASE_FIXTURE(SmallNode, "arriving lists: lists that fit one by one may not fit together") {

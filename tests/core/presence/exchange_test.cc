@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <doctest/doctest.h>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sse/conformance/fake_bus.h"
@@ -27,7 +28,8 @@ struct Transport {
 };
 
 struct Node {
-  Node(Transport& transport, const char* name) : transport(transport), tag(conformance::tagOf(name)) {
+  Node(Transport& transport, const char* name, ArrivingLists::Memory memory = {})
+      : transport(transport), tag(conformance::tagOf(name)), memory(std::move(memory)) {
     transport.nodes.push_back(this);
     sending = bus.subscribe<NoticeSent>([this](const NoticeSent& notice) { carry(notice.text); });
     bus.publish(LogChanged{LogChanged::State::Current});
@@ -54,15 +56,24 @@ struct Node {
 
   Transport& transport;
   const Tag tag;
+  const ArrivingLists::Memory memory;
   conformance::FakeBus bus{transport.loop};
   conformance::FakeMetrics metrics;
   conformance::FakeLogger log;
   std::string told;
   bool settled = false;
   bool cut = false;
-  Presence presence{{tag, bus, transport.loop, metrics, {"room/*"}, 1000, [this](const auto& moves) {
-                       for (const auto& move : moves) told += (move.here ? " +" : " -") + move.client.client;
-                     }}};
+  Presence presence{{.own = tag,
+                     .bus = bus,
+                     .control = transport.loop,
+                     .metrics = metrics,
+                     .channels = {"room/*"},
+                     .max_reported = 1000,
+                     .tell =
+                         [this](const auto& moves) {
+                           for (const auto& move : moves) told += (move.here ? " +" : " -") + move.client.client;
+                         },
+                     .memory = memory}};
   Exchange exchange{{tag, bus, transport.loop, presence, log, [this] { settled = true; }}};
   Registration sending;
 };
@@ -207,6 +218,49 @@ TEST_CASE("a new node waits for a list that takes longer than the timeout") {
   while (!b.settled) transport.loop.advance(Duration(50));
   CHECK(transport.loop.now() - began > Exchange::kTimeout);
   CHECK(b.presence.roster().size() == kClients);
+}
+
+TEST_CASE("a node builds its list only after the transport has carried its response to a new node") {
+  Transport transport;
+  Node a(transport, "a");
+  a.join("ann");
+  transport.loop.advance(kSecond);
+  // A busy transport queues notices, and needs the control thread to send them.
+  std::vector<std::string> queued;
+  a.sending = a.bus.subscribe<NoticeSent>([&](const NoticeSent& notice) { queued.push_back(notice.text); });
+  int builds = 0;
+  const auto building = a.bus.subscribe<PresenceWanted>([&](const PresenceWanted& /*message*/) { ++builds; });
+  Node b(transport, "b");
+  transport.loop.advance(Duration(100));
+  CHECK(builds == 0);
+
+  a.sending = a.bus.subscribe<NoticeSent>([&](const NoticeSent& notice) { a.carry(notice.text); });
+  SUBCASE("the response arrives") {
+    for (const auto& text : queued) a.carry(text);
+    transport.loop.advance(Duration(100));
+  }
+  SUBCASE("the response is lost") { transport.loop.advance(Exchange::kBeat); }
+  CHECK(builds == 1);
+  CHECK(b.listed() == " ann");
+}
+
+TEST_CASE("a node does not give up over a peer that started after it and returns with many clients") {
+  Transport transport;
+  int failures = 0;
+  Node a(transport, "a",
+         {.limit = [] { return std::size_t{100'000}; },
+          .make_room = [](std::size_t /*bytes*/) {},
+          .give_up = [&](std::size_t /*bytes*/) { ++failures; }});
+  transport.loop.advance(kSecond);
+  Node b(transport, "b");
+  transport.loop.advance(kSecond);
+  b.cut = true;
+  for (int id = 0; id < 1000; ++id) b.join(std::to_string(id));
+  transport.loop.advance(kSecond);
+  b.cut = false;
+  transport.loop.advance(Exchange::kBeat * 2);
+  CHECK(failures == 0);
+  CHECK(a.presence.roster().size() == 1000);
 }
 
 TEST_CASE("a stream begins when all nodes list its client") {
