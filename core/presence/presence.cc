@@ -49,12 +49,12 @@ bool Roster::leave(const Tag& node, const PresentClient& client) {
   return true;
 }
 
-std::vector<PresentClient> Roster::replace(const Tag& node, const std::vector<PresentClient>& clients) {
+std::vector<std::size_t> Roster::replace(const Tag& node, const std::vector<PresentClient>& clients) {
   const std::lock_guard lock(mutex_);
   for (const auto& client : of(node)) leave(node, client);
-  std::vector<PresentClient> fresh;
-  for (const auto& client : clients) {
-    if (enter(node, client)) fresh.push_back(client);
+  std::vector<std::size_t> fresh;
+  for (std::size_t index = 0; index < clients.size(); ++index) {
+    if (enter(node, clients[index])) fresh.push_back(index);
   }
   return fresh;
 }
@@ -416,9 +416,11 @@ void Presence::replace(const Tag& node, const std::vector<PresentClient>& client
   for (const auto& client : before) {
     if (client.about.empty()) known.emplace(client.channel, client.client);
   }
-  std::vector<Move> fresh;
-  for (auto& client : roster_.replace(node, clients)) {
-    const auto& move = fresh.emplace_back(Move{std::move(client), true});
+  const bool were_reported_gone = forgotten && forgotten.mapped().told;
+  std::vector<Move> returned;
+  for (const std::size_t index : roster_.replace(node, clients)) {
+    const Move move{clients[index], true};
+    if (were_reported_gone) returned.push_back(move);
     if (known.contains({move.client.channel, move.client.client})) continue;
     correctEvents(move, confirmed_ticket_);
     const bool lately = static_cast<std::int64_t>(move.client.since) + kLatelyS >= std::time(nullptr);
@@ -428,7 +430,7 @@ void Presence::replace(const Tag& node, const std::vector<PresentClient>& client
     if (!roster_.has(client)) show({client, false}, Clock::time_point::min());
     if (!roster_.has(client, node)) correctEvents({client, false}, 0);
   }
-  if (forgotten && forgotten.mapped().told) tell(std::move(fresh));
+  if (were_reported_gone) tell(std::move(returned));
 }
 
 void Presence::show(const Move& move, std::optional<Clock::time_point> known_from) const {

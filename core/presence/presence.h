@@ -43,8 +43,8 @@ class Roster {
   /// Returns true if this removed the client from its last node.
   bool leave(const Tag& node, const PresentClient& client);
 
-  /// Atomically replaces all clients of `node`. Returns those of `clients` that no other node has.
-  std::vector<PresentClient> replace(const Tag& node, const std::vector<PresentClient>& clients);
+  /// Atomically replaces all clients of `node`. Returns the indexes of those that no other node has.
+  std::vector<std::size_t> replace(const Tag& node, const std::vector<PresentClient>& clients);
 
   /// Returns up to `most` clients of a channel in order of ID, starting after the ID `after`.
   [[nodiscard]] Page page(std::string_view channel, std::string_view after, std::size_t most) const;
