@@ -22,6 +22,7 @@ class JoinedChannels final : public Channels {
   [[nodiscard]] bool isLostInHole(std::uint64_t position) const override {
     return journal_.runs().holeCovering(position).has_value();
   }
+  [[nodiscard]] std::uint64_t skippedUpto() const override { return journal_.runs().skippedUpto(); }
   [[nodiscard]] bool followsLog() const override { return journal_.names().followsLog(); }
   [[nodiscard]] bool isCountedByLog() const override;
   [[nodiscard]] std::uint64_t first() const override { return journal_.names().base(); }

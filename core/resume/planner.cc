@@ -261,9 +261,10 @@ bool namesEnd(const Start& start, const Channels& channels) {
 }
 
 /// Returns true if the client may be reading a later run than those that this node knows, because the node has not read
-/// that far in the event log, or because a failover has lost that run. Status 204 would silently cut it short.
+/// that part of the event log, or because a failover has lost that run. Status 204 would silently cut it short.
 bool mayBeInUnknownRun(const Start& start, const Channels& channels) {
   if (!channels.followsLog() || !start.after) return false;
+  if (*start.after < channels.skippedUpto() && !namesEnd(start, channels)) return true;
   return *start.after > channels.head() || channels.isLostInHole(*start.after);
 }
 

@@ -60,6 +60,8 @@ class Channels {
   [[nodiscard]] virtual bool isSkipped(const Identity& /*name*/) const { return false; }
   /// True if a hole in the event log reports the event at `position` as lost.
   [[nodiscard]] virtual bool isLostInHole(std::uint64_t /*position*/) const { return false; }
+  /// The position of the newest gap for events that the event log evicted before this node read them, or 0.
+  [[nodiscard]] virtual std::uint64_t skippedUpto() const { return 0; }
   /// True if an event log numbers the events and retains those that were evicted from memory. The stream then reads
   /// them from the log, and only the log can determine that an event is lost.
   [[nodiscard]] virtual bool followsLog() const = 0;

@@ -90,4 +90,5 @@ TEST_CASE("seeds that found rare faults pass") {
   const Simulation::Kind evicting{.has_log = true, .pauses = true, .evicts = true};
   CHECK_MESSAGE(fault_in(evicting, 1215234309426461965U).empty(), "evicted text is resent");
   CHECK_MESSAGE(fault_in(evicting, 15100603218915866559U).empty(), "only a part of the text is resent");
+  CHECK_MESSAGE(fault_in({.has_log = true, .evicts = true}, 15521934668830973895U).empty(), "a node missed the run");
 }

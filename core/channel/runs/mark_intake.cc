@@ -152,7 +152,7 @@ Admitted MarkIntake::admitFromLog(StoredLog& log, const Mark& mark, const Stampe
   if (unboundedLoss() >= run_state.run.placed) loss.is_possible = loss.is_unbounded = true;
   // Consider only events that this node missed but other nodes may have read. If the event log itself records the loss,
   // every node sends a gap at the same position, so a reader cannot bypass that gap by switching nodes.
-  const auto skipped_upto = loss_anywhere_ > names_.base() + retention_.holes.newestUnbounded() ? loss_anywhere_ : 0;
+  const auto skipped_upto = skippedUpto();
   const auto unread_upto = std::max({names_.base(), skipped_upto, std::min(retention_.log_begins, names_.start())});
   loss.unread_upto = unread_upto - names_.base();
   if (written != nullptr && mayResumeAtStaleOffset(run_state.run, *written, skipped_upto)) {

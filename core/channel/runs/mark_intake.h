@@ -73,6 +73,10 @@ class MarkIntake {
   [[nodiscard]] std::uint64_t unboundedLoss() const {
     return std::max(loss_anywhere_, names_.base() + retention_.holes.newestUnbounded());
   }
+  /// Returns the newest position up to which this node has missed events that other nodes may have read, or 0.
+  [[nodiscard]] std::uint64_t skippedUpto() const {
+    return loss_anywhere_ > names_.base() + retention_.holes.newestUnbounded() ? loss_anywhere_ : 0;
+  }
   /// Returns true if an ordinary event at `position` comes after the End of one of its channels, or is addressed to a
   /// channel that consists of Edits. Without an event log, also returns true for an Edit that deletes its channel and
   /// would be rejected.

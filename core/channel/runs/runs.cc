@@ -290,6 +290,11 @@ std::optional<std::uint64_t> Runs::holeCovering(std::uint64_t position) const {
   return hole ? std::optional(base + *hole) : std::nullopt;
 }
 
+std::uint64_t Runs::skippedUpto() const {
+  const base::Lock lock(parts_.mutex);
+  return parts_.intake.marks.skippedUpto();
+}
+
 bool Runs::hidesHole(const Log* of, const Entry& hole, std::uint64_t before) const {
   const auto survivor = of->marked.load(std::memory_order_relaxed) ? survivorOf(hole.view()) : std::nullopt;
   if (!survivor || before > parts_.names.base() + *survivor) return false;

@@ -132,6 +132,8 @@ class Runs {
   [[nodiscard]] std::uint64_t witnessedLogLoss() const;
   /// Returns the position of the bounded hole that reports the event at `position` as lost, if there is one.
   [[nodiscard]] std::optional<std::uint64_t> holeCovering(std::uint64_t position) const;
+  /// Returns the position of the newest gap for events that the event log evicted before this node read them, or 0.
+  [[nodiscard]] std::uint64_t skippedUpto() const;
   /// Returns true if a reader of `log` that has read up to the position `before` needs no gap for `hole`: it has
   /// received no lost event, and the channel's run verifies its own continuity there.
   [[nodiscard]] bool hidesHole(const Log* log, const Entry& hole, std::uint64_t before) const;
