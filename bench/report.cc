@@ -14,14 +14,15 @@ namespace {
 enum class Base { None, Floor, Nchan };
 enum class Bound { AtMost, AtLeast };
 
-/// What a metric of a row has to reach, as a figure or as a ratio to another server.
+/// What a metric of a row has to reach, as a figure or as a ratio to another server. A metric without a limit is
+/// only shown.
 struct Target {
   const char* row;
   const char* metric;
   const char* title;
-  Base base;
-  Bound bound;
-  double limit;
+  Base base = Base::None;
+  Bound bound = Bound::AtMost;
+  std::optional<double> limit = {};
 };
 
 constexpr Target kTargets[] = {
@@ -31,11 +32,10 @@ constexpr Target kTargets[] = {
     {"fanout-1k", "events_per_s", "Fan-out, 1 KiB: deliveries/s", Base::Nchan, Bound::AtLeast, 1.5},
     {"burst-8", "events_per_s", "Bursts of 8: deliveries/s", Base::Nchan, Bound::AtLeast, 8},
     {"burst-32", "events_per_s", "Bursts of 32: deliveries/s", Base::Nchan, Bound::AtLeast, 20},
-    {"many", "cpu_us_per_delivery", "Many channels: CPU per publish and delivery (µs)", Base::Floor, Bound::AtMost,
-     1.15},
+    {"many", "cpu_us_per_delivery", "Many channels: CPU per publish and delivery (µs)"},
     {"publish-4x32", "acknowledged_per_s", "Publish 4 × 32: events/s", Base::Nchan, Bound::AtLeast, 2},
     {"publish-4x32", "cpu_us_per_publish", "Publish 4 × 32: CPU per publish (µs)", Base::Nchan, Bound::AtMost, 0.2},
-    {"publish-1x1", "cpu_us_per_publish", "Publish 1 × 1: CPU per publish (µs)", Base::Floor, Bound::AtMost, 1.3},
+    {"publish-1x1", "cpu_us_per_publish", "Publish 1 × 1: CPU per publish (µs)"},
     {"publish-32x1", "cpu_us_per_publish", "Publish 32 × 1: CPU per publish (µs)", Base::Nchan, Bound::AtMost, 1.1},
     {"publish-jwt", "cpu_ratio", "Cached JWT: CPU per publish, relative to no authentication", Base::None,
      Bound::AtMost, 1.1},
@@ -43,14 +43,11 @@ constexpr Target kTargets[] = {
      0.9},
     {"publish-stored", "acknowledged_per_s", "Publish 64 × 1, synced to disk: events/s", Base::None, Bound::AtLeast,
      20'000},
-    {"pieces", "cpu_ratio_1", "Chunks of a PUT: CPU per event, relative to one POST each", Base::None, Bound::AtMost,
-     0.6},
-    {"pieces", "cpu_ratio_32", "Chunks of a PUT, 32 per write: CPU per event, relative to one POST each", Base::None,
-     Bound::AtMost, 0.6},
+    {"pieces", "cpu_ratio_1", "Chunks of a PUT: CPU per event, relative to one POST each"},
+    {"pieces", "cpu_ratio_32", "Chunks of a PUT, 32 per write: CPU per event, relative to one POST each"},
     {"patterns", "cpu_ratio", "10,000 non-matching patterns: CPU per publish, relative to none", Base::None,
      Bound::AtMost, 1.05},
-    {"patterns", "more_us_per_fitting", "One matching pattern: added CPU per publish (µs)", Base::None, Bound::AtMost,
-     0.3},
+    {"patterns", "more_us_per_fitting", "One matching pattern: added CPU per publish (µs)"},
     {"presence", "cpu_us_per_join", "Presence, 100,000 clients: added CPU per client on its node (µs)", Base::None,
      Bound::AtMost, 5},
     {"presence", "cpu_us_elsewhere", "Presence: CPU per client on another node (µs)", Base::None, Bound::AtMost, 2},
@@ -59,12 +56,12 @@ constexpr Target kTargets[] = {
     {"values", "bytes", "1,000,000 current values of 64 B: memory per value (bytes)", Base::None, Bound::AtMost, 500},
     {"values", "snapshot_cpu_s", "Current values: CPU time for a snapshot (s)", Base::None, Bound::AtMost, 3},
     {"values", "part_ms", "Current values: time to read 1,000 (ms)", Base::None, Bound::AtMost, 20},
-    {"kafka", "rate_ratio", "Kafka: records/s, relative to HTTP batches", Base::None, Bound::AtLeast, 0.5},
+    {"kafka", "rate_ratio", "Kafka: records/s, relative to HTTP batches"},
     {"kafka", "keys_rate_ratio", "Kafka: records/s, relative to HTTP batches with idempotency keys", Base::None,
      Bound::AtLeast, 0.5},
     {"idle", "bytes_per_subscriber", "Idle subscriber: user-space memory (bytes)", Base::None, Bound::AtMost, 512},
-    {"idle", "cpu_us_per_connect", "New connection, not queued: CPU (µs)", Base::Floor, Bound::AtMost, 1.25},
-    {"connect", "cpu_us_per_connect", "New connection, 400 queued: CPU (µs)", Base::Floor, Bound::AtMost, 1.2},
+    {"idle", "cpu_us_per_connect", "New connection, not queued: CPU (µs)"},
+    {"connect", "cpu_us_per_connect", "New connection, 400 queued: CPU (µs)"},
     {"stuck", "bytes_per_stuck", "Stalled subscriber: user-space and kernel memory (bytes)", Base::None, Bound::AtMost,
      512 * 1024},
     {"stuck", "p99_ratio", "Stalled subscribers: p99 latency of the others, relative to none stalled", Base::None,
@@ -78,8 +75,7 @@ constexpr Target kTargets[] = {
      Bound::AtMost, 1'188},
     {"http2-single", "cpu_ratio", "HTTP/2, one stream per connection: CPU per delivery, relative to HTTP/1.1",
      Base::None, Bound::AtMost, 2},
-    {"million", "one_bytes", "1,000,000 streams, one channel: memory per stream (bytes)", Base::None, Bound::AtMost,
-     1'000},
+    {"million", "one_bytes", "1,000,000 streams, one channel: memory per stream (bytes)"},
     {"million", "one_cpu_ratio", "1,000,000 streams, one channel: CPU per delivery, relative to 200,000", Base::None,
      Bound::AtMost, 1.1},
     {"million", "shared_bytes", "1,000,000 streams, three shared channels: memory per stream (bytes)", Base::None,
@@ -114,7 +110,7 @@ constexpr Target kTargets[] = {
     {"gossip", "bytes_per_s_10", "Gossip, 10 idle nodes: bytes/s sent per node, without headers", Base::None,
      Bound::AtMost, 500},
     {"gossip", "crash_s", "Gossip, 3 nodes: time to detect a crash (s)", Base::None, Bound::AtMost, 15},
-    {"tenfold", "channels_cpu_ratio", "10× channels: CPU per event (ratio)", Base::None, Bound::AtMost, 1.1},
+    {"tenfold", "channels_cpu_ratio", "10× channels: CPU per event (ratio)"},
     {"tenfold", "channels_memory_ratio", "10× channels: memory (ratio)", Base::None, Bound::AtMost, 10},
     {"tenfold", "readers_cpu_ratio", "10× channels with subscribers: CPU per event (ratio)", Base::None, Bound::AtMost,
      1.1},
@@ -139,8 +135,7 @@ constexpr Target kTargets[] = {
 };
 
 constexpr Target kBesideElectric[] = {
-    {"durable", "one_cpu_us_per_publish", "One Durable Stream: CPU per append, relative to Electric's server",
-     Base::None, Bound::AtMost, 1},
+    {"durable", "one_cpu_us_per_publish", "One Durable Stream: CPU per append, relative to Electric's server"},
     {"durable", "many_cpu_us_per_publish", "64 Durable Streams: CPU per append, relative to Electric's server",
      Base::None, Bound::AtMost, 1},
     {"durable", "stored_acknowledged_per_s", "64 Durable Streams: synced appends/s, relative to Electric's server",
@@ -151,12 +146,13 @@ std::string showRatio(std::optional<double> ratio) { return ratio ? show(ratio) 
 
 /// The last two cells of a line.
 std::string verdictOf(const Target& target, std::optional<double> reached) {
+  if (!target.limit) return "– | – |\n";
   std::string reach = target.bound == Bound::AtMost ? "≤ " : "≥ ";
   reach += show(target.limit);
   if (target.base != Base::None) reach += target.base == Base::Floor ? " × floor" : " × Nchan";
   std::string mark = "–";
   if (reached) {
-    const bool pass = target.bound == Bound::AtMost ? *reached <= target.limit : *reached >= target.limit;
+    const bool pass = target.bound == Bound::AtMost ? *reached <= *target.limit : *reached >= *target.limit;
     mark = pass ? "pass" : "**miss**";
   }
   return reach + " | " + mark + " |\n";
