@@ -1,8 +1,8 @@
 // Mercure has no `gap` event. A response header tells a client that resumes whether it has missed updates.
 import assert from 'node:assert/strict';
-import { startCluster } from '../../harness/cluster.mjs';
+import { onEachTransport, startCluster } from '../../harness/cluster.mjs';
 import { call, stream } from '../../harness/http.mjs';
-import { hub, hubConfig, legacyToken, listen, post } from '../../harness/mercure.mjs';
+import { hub, hubConfig, legacyToken, listen, post, signed, withToken } from '../../harness/mercure.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { selectTransports, transports } from '../../harness/transports.mjs';
 import { until } from '../../harness/wait.mjs';
@@ -73,3 +73,29 @@ scenario('the client must reconnect if the event log is needed and cannot be rea
   assert.match(rejected.body, /^: log: storage is unavailable.*\nretry: \d+\n$/);
   assert.equal((await headerAfter(ids[4]))['mercure-last-event-id'], ids[4]);
 });
+
+onEachTransport(
+  'a deleted private update stays hidden from a token without permissions, and so does its topic',
+  async (stage, nodes) => {
+    const send = async (fields) => (await post(nodes[0], publisher, fields)).body;
+    const readOnEach = (token, options) =>
+      Promise.all(nodes.map((node) => listen(stage, node, ['*'], { token, ...options })));
+    const stranger = signed({ sub: 'anna' });
+    const strangers = await readOnEach(stranger);
+    const friends = await readOnEach(legacyToken([], ['diary']));
+    const first = await send({ topic: 'news', data: 'first' });
+    await send({ topic: 'diary', data: 'confidential', private: 'on' });
+    for (const friend of friends) assert.deepEqual(await friend.take(2), ['first', 'confidential']);
+    const headers = withToken(signed({ sse: { admin: ['*'] } }));
+    assert.equal((await call(nodes[0], 'DELETE', '/channel/diary', { headers })).status, 204);
+    await send({ topic: 'news', data: 'last' });
+
+    for (const reader of strangers) assert.deepEqual(await reader.take(2), ['first', 'last']);
+    const resumed = await readOnEach(stranger, { lastEventId: first });
+    for (const reader of resumed) assert.deepEqual(await reader.take(1), ['last']);
+    for (const reader of [...strangers, ...resumed]) {
+      assert.doesNotMatch(JSON.stringify([reader.headers, reader.blocks]), /diary|confidential/);
+    }
+  },
+  { size: 2, config: hubConfig({ mercure: { anonymous: false } }) },
+);
