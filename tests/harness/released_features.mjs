@@ -18,6 +18,7 @@ export const features = {
   'redis-batches': { option: 'redis.batch', plugin: 'transport-redis' },
   'disk-index': { option: 'disk.index_span', plugin: 'transport-disk' },
   export: { text: 'sse-cluster-export' },
+  'relay-port': { option: 'relay.port', plugin: 'transport-relay' },
 };
 
 /** A program and the folder of its plugins. */

@@ -115,7 +115,7 @@ released(
 );
 
 released(
-  'the chart runs a released image, which ignores the new variables',
+  'the chart runs a released image, which ignores the variables that it does not know',
   async (stage, release) => {
     await importImage(release);
     await deploy(valuesFor(release.commit, mesh));
@@ -125,7 +125,8 @@ released(
       assert.ok(variableOf(pod, 'STREAM_REBALANCE') && variableOf(pod, 'SSE_CLUSTER_RELAY_PORT'));
       const log = await kubectl('logs', pod.metadata.name);
       assert.doesNotMatch(log, /STREAM_REBALANCE/);
-      assert.match(log, /SSE_CLUSTER_RELAY_PORT: ignored/);
+      assert.equal(log.includes('SSE_CLUSTER_RELAY_PORT: ignored'), !release.supports('relay-port'), log);
+      assert.equal(await listensOnRelayPort(pod), release.supports('relay-port'));
     }
     const load = await CheckedLoad.start(stage, pods, { count: 60, rate: 20 });
     await assertOneCluster(pods, load);
