@@ -2,7 +2,7 @@
 // binaries. Today's tests would not do, because they also cover features that those binaries do not have.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { folder } from '../../harness/disk.mjs';
@@ -44,7 +44,10 @@ function testFile(stage, release, name) {
   const sources = release.sources('.', folder(stage));
   symlinkSync(join(root, 'tests/node_modules'), join(sources, 'node_modules'));
   const areas = ['', 'auth', 'cluster', 'postgres'];
-  return areas.map((area) => join(sources, 'tests/e2e', area, `${name}.test.mjs`)).find(existsSync);
+  const path = areas.map((area) => join(sources, 'tests/e2e', area, `${name}.test.mjs`)).find(existsSync);
+  // This error comes from the node, which reads certificates for its plugins and has reworded it.
+  writeFileSync(path, readFileSync(path, 'utf8').replace('bad: no certificate', 'bad: expected a certificate'));
+  return path;
 }
 
 const only = (release) => release.sdkRevision >= 22 && hasSameToolchain(release);
