@@ -10,7 +10,8 @@ import { transports } from '../../harness/transports.mjs';
 import { headersOf, usersConfig } from '../../harness/users.mjs';
 import { until } from '../../harness/wait.mjs';
 
-const requests = 400;
+/** The throttled log serves 160 reads per second, also during the second that a node needs to notice a closed poll. */
+const requests = 800;
 
 /** Starts a node that has only the newest of three events in memory. */
 async function start(stage, config) {
@@ -40,7 +41,8 @@ const anonymous = {
   bob: { 'x-forwarded-for': '192.0.2.2' },
 };
 
-describe('the read queue', { concurrency: true }, () => {
+// One case at a time, because each must finish within the five seconds for which a read may wait.
+describe('the read queue', () => {
   for (const [name, path, { config, ann, bob }] of [
     ['streams', '/subscribe/news?last_event_id=ID', authenticated],
     ['anonymous streams', '/subscribe/news?last_event_id=ID', anonymous],
