@@ -19,10 +19,11 @@ set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
 function(sse_install_manuals folder)
   install(DIRECTORY docs plugins config DESTINATION ${folder} COMPONENT runtime
     FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN "*.gif" PATTERN "*.svg"
-    PATTERN "*.html" PATTERN "*.mjs" PATTERN "*.jsx" PATTERN "*.py"
-    REGEX "/(node_modules|__pycache__|\\.?venv|\\.next|AGENTS\\.md)$" EXCLUDE)
+    PATTERN "*.html" PATTERN "*.mjs" PATTERN "*.jsx" PATTERN "*.ts" PATTERN "*.tsx" PATTERN "*.py"
+    PATTERN "*.go" PATTERN "*.sh" PATTERN "*.conf"
+    REGEX "/(node_modules|__pycache__|\\.?venv|dist|\\.next|next-env\\.d\\.ts|AGENTS\\.md)$" EXCLUDE)
   set(files README.md SECURITY.md CONTRIBUTING.md UPGRADING.md bench/README.md helm/sse-cluster/README.md
-    bench/results.md tests/README.md
+    bench/results.md tests/README.md deploy/prometheus.yml
     clients/js/README.md clients/js/types/index.d.mts clients/js/types/react.d.mts clients/js/types/ai/index.d.mts
     clients/js/types/fetch/index.d.mts clients/js/types/server/index.d.mts clients/python/src/sse_cluster/_base.py
     clients/python/src/sse_cluster/_client.py clients/python/src/sse_cluster/chat.py plugins/shared/log_index/block.h)
