@@ -25,9 +25,8 @@ const installers = {
 
 /** Returns the commands with which the manual resolves a backtrace. */
 function documentedCommands() {
-  const pages = readdirSync(join(top, 'docs'), { recursive: true }).filter((name) => name.endsWith('.md'));
-  const manual = pages.map((name) => readFileSync(join(top, 'docs', name), 'utf8')).join('\n');
-  return manual.match(/^tar -xf sse-cluster-debug-symbols[^`]*/m)[0];
+  const page = readFileSync(join(top, 'docs/troubleshooting.md'), 'utf8');
+  return page.match(/^tar -xf sse-cluster-debug-symbols[^`]*/m)[0];
 }
 
 /** Crashes a node while its main thread waits for signals, and returns the log. */
