@@ -13,9 +13,11 @@ import { pause, until } from '../../tests/harness/wait.mjs';
 export const here = import.meta.dirname;
 export const urlOf = ({ port }) => `http://127.0.0.1:${port}`;
 
+const interpreter = pythonFor(here);
+
 /** Starts Python with the SDK and the test dependencies. */
 export const python = (args, options) =>
-  new Program(args, { program: pythonFor(here), env: { PYTHONPATH: join(here, '../python/src') }, ...options });
+  new Program(args, { program: interpreter, env: { PYTHONPATH: join(here, '../python/src') }, ...options });
 
 process.env.SSE_BINARY = binary;
 

@@ -11,6 +11,7 @@ import { scenario } from '../../harness/stage.mjs';
 import { TokenFile, newToken, timeIn } from '../../harness/tokens.mjs';
 
 const tools = join(root, 'tests/interop/schemathesis');
+const interpreter = pythonFor('schemathesis');
 const source = readFileSync(join(root, 'core/web/openapi.json'), 'utf8');
 const operations = Object.entries(JSON.parse(source).paths).flatMap(([path, item]) =>
   Object.entries(item)
@@ -31,7 +32,7 @@ async function python(stage, args, env = {}) {
   const cwd = folder(stage);
   writeFileSync(join(cwd, 'openapi.json'), JSON.stringify(strictDocument()));
   copyFileSync(join(tools, 'schemathesis.toml'), join(cwd, 'schemathesis.toml'));
-  const options = { program: pythonFor('schemathesis'), cwd, env: { PYTHONHASHSEED: '0', ...env } };
+  const options = { program: interpreter, cwd, env: { PYTHONHASHSEED: '0', ...env } };
   const program = new Program(['-B', ...args], options);
   stage.defer(() => program.signal('SIGKILL'));
   assert.equal((await program.exited).code, 0, program.output);
