@@ -125,7 +125,10 @@ scenario(
 scenario(
   'a sanitizer keeps its own report',
   async (stage) => {
-    const { log } = await causeDefect(await startNode(stage), 'stack overflow');
+    const node = await startNode(stage);
+    // UBSan would report a null pointer before the signal, and ThreadSanitizer hangs after a stack overflow.
+    node.program.signal('SIGSEGV');
+    const { log } = await crashOf(node);
     assert.match(log, /ERROR: \w+Sanitizer/);
     assert.doesNotMatch(log, /crash-frame/);
   },
