@@ -1,10 +1,14 @@
 // The CPU time per chunk of an LLM response, in the nodes and the storage server. In each round, all writers send and
-// then wait for all subscribers.
+// then wait for all subscribers. The setups take turns, so that a slow period of the machine affects them all alike.
 #include "bench/rows/answers.h"
 
 #include <algorithm>
+#include <deque>
+#include <functional>
+#include <optional>
 #include <stdexcept>
 #include <sys/socket.h>
+#include <utility>
 
 #include "bench/batch_publisher.h"
 #include "bench/engine_server.h"
@@ -20,6 +24,7 @@ namespace sse::bench {
 namespace {
 
 constexpr size_t kAnswers = 192;  // divides evenly among 1, 3 or 8 nodes
+constexpr size_t kTurns = 10;
 
 /// The processes of a setup. The storage server runs on the client's CPU.
 struct Cluster {
@@ -129,27 +134,59 @@ class RedisClients {
   uint64_t sent_ = 0;
 };
 
-template <typename Clients>
-void measure(const AnswerSetup& setup, const Cluster& cluster, Clients clients, double seconds, RowResult& result) {
-  for (const size_t together : kChunksPerWrite) {
-    if (setup.nodes == 0 && together > 1) continue;
-    // The log must be full of records of the measured kind, because evicting them is part of the cost.
-    const bool has_log = setup.nodes > 0 && setup.transport != "relay";
-    const size_t warm_up_rounds = 1 + (has_log ? kSmallLogBytes / (together * kAnswers * kChunkBytes) : 0);
-    for (size_t round = 0; round < warm_up_rounds; ++round) clients.round(together);
-    const auto before = cluster.cpuNs();
-    const int64_t end = nowNs() + static_cast<int64_t>(seconds * 1e9);
-    size_t chunks = 0;
-    for (; nowNs() < end; chunks += together * kAnswers) clients.round(together);
-    const auto after = cluster.cpuNs();
-    for (size_t part = 0; part < kAnswerParts.size(); ++part) {
-      const auto us = static_cast<double>(after.at(part) - before.at(part)) / 1e3;
-      if (after.at(part) > 0)
-        result.metrics[setup.metric(together, kAnswerParts.at(part))] = us / static_cast<double>(chunks);
+/// A running setup with its clients, and the cost of its turns since the last warm-up.
+class RunningSetup {
+ public:
+  RunningSetup(const Server& model, AnswerSetup setup) : setup_(std::move(setup)), cluster_(model, setup_) {
+    if (setup_.nodes == 0) {
+      redis_clients_.emplace(cluster_.engine->port());
+    } else {
+      run_clients_.emplace(cluster_.ports(), kAnswers);
     }
-    result.tally.received += chunks;
   }
-}
+
+  bool supports(size_t together) const { return run_clients_ || together == 1; }
+
+  /// The log must be full of records of the measured kind, because evicting them is part of the cost.
+  void warmUp(size_t together) {
+    together_ = together;
+    const bool has_log = setup_.nodes > 0 && setup_.transport != "relay";
+    const size_t rounds = 1 + (has_log ? kSmallLogBytes / (together * kAnswers * kChunkBytes) : 0);
+    for (size_t done = 0; done < rounds; ++done) round();
+    cpu_ns_ = {};
+    chunks_ = 0;
+  }
+
+  void takeTurn(double seconds) {
+    const auto before = cluster_.cpuNs();
+    const int64_t end = nowNs() + static_cast<int64_t>(seconds * 1e9);
+    for (; nowNs() < end; chunks_ += together_ * kAnswers) round();
+    const auto after = cluster_.cpuNs();
+    for (size_t part = 0; part < cpu_ns_.size(); ++part) cpu_ns_.at(part) += after.at(part) - before.at(part);
+  }
+
+  void report(RowResult& result) const {
+    for (size_t part = 0; part < cpu_ns_.size(); ++part) {
+      const double us = static_cast<double>(cpu_ns_.at(part)) / 1e3;
+      if (us > 0) result.metrics[setup_.metric(together_, kAnswerParts.at(part))] = us / static_cast<double>(chunks_);
+    }
+    result.tally.received += chunks_;
+  }
+
+ private:
+  void round() {
+    if (run_clients_) run_clients_->round(together_);
+    if (redis_clients_) redis_clients_->round(together_);
+  }
+
+  AnswerSetup setup_;
+  Cluster cluster_;
+  std::optional<RunClients> run_clients_;
+  std::optional<RedisClients> redis_clients_;
+  size_t together_ = 1;
+  std::array<int64_t, kAnswerParts.size()> cpu_ns_{};
+  size_t chunks_ = 0;
+};
 
 }  // namespace
 
@@ -174,15 +211,21 @@ std::vector<AnswerSetup> answerSetups() {
 }
 
 RowResult runAnswers(Server& server, const Sizes& sizes) {
-  RowResult result;
+  std::deque<RunningSetup> setups;
   for (const auto& setup : answerSetups()) {
-    if (setup.option == "batch" && !supportsRedisBatches(server)) continue;
-    const Cluster cluster(server, setup);
-    if (setup.nodes == 0) {
-      measure(setup, cluster, RedisClients(cluster.engine->port()), sizes.seconds / 2, result);
-    } else {
-      measure(setup, cluster, RunClients(cluster.ports(), kAnswers), sizes.seconds / 2, result);
+    if (setup.option != "batch" || supportsRedisBatches(server)) setups.emplace_back(server, setup);
+  }
+  RowResult result;
+  for (const size_t together : kChunksPerWrite) {
+    std::vector<std::reference_wrapper<RunningSetup>> measured;
+    for (RunningSetup& each : setups) {
+      if (each.supports(together)) measured.emplace_back(each);
     }
+    for (RunningSetup& each : measured) each.warmUp(together);
+    for (size_t turn = 0; turn < kTurns; ++turn) {
+      for (RunningSetup& each : measured) each.takeTurn(sizes.seconds / kTurns);
+    }
+    for (const RunningSetup& each : measured) each.report(result);
   }
   return result;
 }
