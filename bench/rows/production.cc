@@ -84,18 +84,24 @@ class Application {
     Backend backend(poller_, server, tls_, users_, order);
     std::vector<uint32_t> latencies;
     users_.onPrivateDelivery([&](size_t, uint32_t latency_us) { latencies.push_back(latency_us); });
+    std::vector<uint32_t> ns_per_event;
     const Usage before = usage_();
     for (long turns = std::lround(seconds_ * kTurnsPerSecond); turns > 0; --turns) {
+      const double earlier_us = usage_().nodes_us;
+      const uint64_t earlier_events = backend.sent();
       backend.start();
       backend.awaitSent(kEventsPerTurn);
       backend.stop();
       users_.awaitEvents(recipients);
       endTurn();
+      const double turn_ns = (usage_().nodes_us - earlier_us) * 1e3;
+      ns_per_event.push_back(static_cast<uint32_t>(turn_ns / static_cast<double>(backend.sent() - earlier_events)));
     }
     users_.onPrivateDelivery({});
     const Usage after = usage_();
     const auto events = static_cast<double>(backend.sent());
-    set("private_us", (after.nodes_us - before.nodes_us) / events);
+    // A Go server collects garbage in some runs and not in others, and one collection would double the mean.
+    set("private_us", percentile(ns_per_event, 0.5) / 1e3);
     if (after.redis_us > 0) set("redis_us", (after.redis_us - before.redis_us) / events);
     setLatencies("private", latencies);
   }
