@@ -31,6 +31,8 @@ constexpr double kPublishedSeconds = 0.6;
 constexpr double kPublishedLogSeconds = 1.2;
 /// In the row `many`, one garbage collection of a Go server takes several turns, so a run must include many of them.
 constexpr double kPublishedManySeconds = 6;
+/// The row `relay` has no other server with which a slow second of the machine would cancel out.
+constexpr double kPublishedRelaySeconds = 6;
 
 struct Options {
   std::vector<std::string> rows;
@@ -57,7 +59,7 @@ constexpr const char* kUsage = R"(usage: sse-bench-load [OPTION VALUE ...]
   --slow-runs N        number of runs of values, million, tenfold and startup-*
                        (1, or --runs if rows are named)
   --seconds S          how long a row publishes (2; with --published 0.6, but 1.2 in log-*, 2 in production-*
-                       and 6 in many)
+                       and 6 in many and relay)
   --fanout N  --channels N  --idle N  --stuck N  --samples N  --readers N  --users N  --crowd N    sizes of the rows
   --log-mib N  --startup-log-mib N     size of the event log in the rows log-* (32) and startup-* (1024)
   --quick              small sizes and one run, to test the benchmark itself
@@ -228,6 +230,7 @@ Sizes sizesOf(const Row& row, const Options& options) {
   if (options.published && !isProductionRow(row.name)) {
     sizes.seconds = isLogRow(row.name) ? kPublishedLogSeconds : kPublishedSeconds;
     if (row.name == "many") sizes.seconds = kPublishedManySeconds;
+    if (row.name == "relay") sizes.seconds = kPublishedRelaySeconds;
   }
   sizes.seconds = options.seconds.value_or(sizes.seconds);
   return sizes;

@@ -43,32 +43,48 @@ void relayed(Server& server, Server& follower, const Sizes& sizes, const Tls* tl
   result.metrics["holes"] = metricOf(follower.healthPort(), "sse_relay_holes_total");
 }
 
-/// 1,000 events a second to `server`; how long each takes to the one subscriber of `reader`.
-std::vector<uint32_t> latencies(const Server& server, const Server& reader, size_t channel, const Sizes& sizes,
-                                Tally& tally) {
-  Poller poller;
-  Swarm swarm(poller, reader.port());
-  swarm.connect(1, [&](size_t) { return subscribeRequest(channel); });
-  Publisher publisher(poller, server.port());
-  const PublishRequests requests(server.kind(), 64);
-  std::vector<uint32_t> times;
-  for (size_t i = 0; i < sizes.samples + kWarmUp; ++i) {
-    usleep(kEveryUs);
-    std::string out;
-    requests.append(out, channel, i);
-    const int64_t sent = nowNs();
-    swarm.measureFrom(sent, i < kWarmUp ? nullptr : &times);
-    publisher.send(out, 1);
-    while (swarm.tally().received + swarm.tally().lost <= i && nowNs() - sent < kPatienceNs) poller.turn(0);
-    publisher.drain();
+/// Measures how long an event takes from its publisher at `server` to one subscriber at `reader`.
+class LatencyProbe {
+ public:
+  LatencyProbe(const Server& server, const Server& reader, size_t channel)
+      : channel_(channel),
+        swarm_(poller_, reader.port()),
+        publisher_(poller_, server.port()),
+        requests_(server.kind(), 64) {
+    swarm_.connect(1, [&](size_t) { return subscribeRequest(channel); });
   }
-  swarm.close(sizes.samples + kWarmUp);
-  tally.received += swarm.tally().received;
-  tally.lost += swarm.tally().lost;
-  tally.repeated += swarm.tally().repeated;
-  tally.disordered += swarm.tally().disordered;
-  return times;
-}
+
+  void sendEvent() {
+    usleep(kEveryUs);
+    std::string request;
+    requests_.append(request, channel_, sent_);
+    const int64_t start = nowNs();
+    swarm_.measureFrom(start, sent_ < kWarmUp ? nullptr : &times_us_);
+    publisher_.send(request, 1);
+    ++sent_;
+    while (swarm_.tally().received + swarm_.tally().lost < sent_ && nowNs() - start < kPatienceNs) poller_.turn(0);
+    publisher_.drain();
+  }
+
+  /// Adds the deliveries to `tally`, and returns the latencies in microseconds.
+  std::vector<uint32_t> finish(Tally& tally) {
+    swarm_.close(sent_);
+    tally.received += swarm_.tally().received;
+    tally.lost += swarm_.tally().lost;
+    tally.repeated += swarm_.tally().repeated;
+    tally.disordered += swarm_.tally().disordered;
+    return times_us_;
+  }
+
+ private:
+  size_t channel_;
+  Poller poller_;
+  Swarm swarm_;
+  Publisher publisher_;
+  PublishRequests requests_;
+  size_t sent_ = 0;
+  std::vector<uint32_t> times_us_;
+};
 
 /// What publishing costs alone and read by two, and what reading costs; the two.
 std::array<std::unique_ptr<Server>, 2> feed(Server& server, const Sizes& sizes, const Tls* tls, RowResult& result) {
@@ -87,8 +103,15 @@ std::array<std::unique_ptr<Server>, 2> feed(Server& server, const Sizes& sizes, 
 RowResult runRelay(Server& server, const Sizes& sizes) {
   RowResult result;
   const auto followers = feed(server, sizes, nullptr, result);
-  auto here = latencies(server, server, kMarkerChannel, sizes, result.tally);
-  auto there = latencies(server, *followers[0], kMarkerChannel + 1, sizes, result.tally);
+  // The probes alternate, because a change in the machine's speed can exceed the difference between them.
+  LatencyProbe local(server, server, kMarkerChannel);
+  LatencyProbe remote(server, *followers[0], kMarkerChannel + 1);
+  for (size_t i = 0; i < sizes.samples + kWarmUp; ++i) {
+    local.sendEvent();
+    remote.sendEvent();
+  }
+  auto here = local.finish(result.tally);
+  auto there = remote.finish(result.tally);
   result.metrics["p50_us"] = percentile(here, 0.5);
   result.metrics["p99_us"] = percentile(here, 0.99);
   result.metrics["added_p50_us"] = percentile(there, 0.5) - result.metrics["p50_us"];
