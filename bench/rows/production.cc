@@ -1,5 +1,6 @@
 // The workload of an application with signed-in users. bench/README.md describes its phases.
 #include <algorithm>
+#include <cerrno>
 #include <cmath>
 #include <functional>
 #include <numeric>
@@ -7,6 +8,8 @@
 #include <span>
 #include <stdexcept>
 #include <string>
+#include <sys/mman.h>
+#include <system_error>
 #include <unistd.h>
 #include <utility>
 #include <vector>
@@ -31,6 +34,7 @@ constexpr size_t kBroadcasts = 8;
 constexpr uint64_t kEventsPerTurn = 100;
 constexpr double kTurnsPerSecond = 10;
 constexpr uint64_t kEventsDuringOutage = 1'000;
+constexpr size_t kBytesPerUser = 60'000;  // above the servers' average without TLS, including their sockets
 
 /// Runs the phases of the workload on one server or cluster, and collects their metrics.
 class Application {
@@ -233,6 +237,14 @@ RowResult measureCluster(const Server& model, const Sizes& sizes, const Yield& y
   return app.finish();
 }
 
+/// The host of a virtual machine may take back unused memory, and the next use of each page is then slow. Without TLS,
+/// that can double the cost of a new connection, most of all for the servers that need much memory.
+void touchFreeMemory(size_t bytes) {
+  void* memory = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+  if (memory == MAP_FAILED) throw std::system_error(errno, std::generic_category(), "mmap");
+  munmap(memory, bytes);
+}
+
 RowResults measureEach(const Servers& models, const std::function<RowResult(const Server&, const Yield&)>& measure) {
   return runInLockstep(models.size(), [&](size_t index, const Yield& yield) {
     try {
@@ -246,6 +258,7 @@ RowResults measureEach(const Servers& models, const std::function<RowResult(cons
 }  // namespace
 
 RowResults runProductionPlain(const Servers& servers, const Sizes& sizes) {
+  touchFreeMemory(servers.size() * sizes.users * kBytesPerUser);
   return measureEach(
       servers, [&](const Server& model, const Yield& yield) { return measureServer(model, nullptr, sizes, yield); });
 }
