@@ -202,7 +202,7 @@ std::string answersTable(const std::vector<Record>& records) {
     text.append("| ").append(setup.title());
     for (const size_t together : kChunksPerWrite) {
       for (const char* part : kAnswerParts) {
-        text.append(" | ").append(show(medianOf(records, {"answers", setup.metric(together, part)}, Ours)));
+        text.append(" | ").append(showFigure(records, {"answers", setup.metric(together, part)}, Ours));
       }
     }
     text += " |\n";

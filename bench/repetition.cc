@@ -1,6 +1,7 @@
 #include "bench/repetition.h"
 
 #include <algorithm>
+#include <cmath>
 #include <iostream>
 #include <iterator>
 #include <map>
@@ -14,6 +15,7 @@ namespace {
 constexpr double kMaxSpread = 1.25;
 constexpr size_t kMinAgreeingRuns = 3;
 constexpr size_t kMaxAttempts = 3;
+constexpr size_t kFiguresPerRange = 20;
 
 /// Whether two thirds of these sorted values, and at least three if there are that many, are within kMaxSpread of each
 /// other. The median is then among them.
@@ -35,6 +37,23 @@ bool isMomentary(const std::string& metric) {
          metric == "connect_ms";
 }
 
+/// Whether the row compares many setups of one server. All figures of its runs are CPU times from the same period.
+bool comparesSetups(const std::string& row) { return row == "answers"; }
+
+/// Returns the sorted values that must agree if the figure has only one server. In a row that compares setups, each is
+/// divided by the geometric mean of its run, which cancels out the machine's speed.
+std::vector<double> comparableValuesOf(std::vector<Record> records, const Figure& figure, ServerKind server) {
+  for (Record& record : records) {
+    if (!comparesSetups(record.row)) continue;
+    auto& metrics = record.result.metrics;
+    double logarithms = 0;
+    for (const auto& [metric, value] : metrics) logarithms += std::log(value);
+    const double mean = std::exp(logarithms / static_cast<double>(metrics.size()));
+    for (auto& [metric, value] : metrics) value /= mean;
+  }
+  return sortedValuesOf(records, figure, server);
+}
+
 std::vector<std::string> disagreementsOf(const std::vector<Record>& records, const MetricFilter& must_agree) {
   std::map<std::string, std::set<ServerKind>> servers_by_metric;
   for (const Record& record : records) {
@@ -51,7 +70,7 @@ std::vector<std::string> disagreementsOf(const std::vector<Record>& records, con
   };
   for (const auto& [metric, servers] : servers_by_metric) {
     const Figure figure{records.front().row, metric};
-    if (servers.size() == 1) check(metric, sortedValuesOf(records, figure, *servers.begin()));
+    if (servers.size() == 1) check(metric, comparableValuesOf(records, figure, *servers.begin()));
     for (const ServerKind over : servers) {
       for (const ServerKind under : servers) {
         if (over >= under) continue;
@@ -60,6 +79,9 @@ std::vector<std::string> disagreementsOf(const std::vector<Record>& records, con
       }
     }
   }
+  // Among a hundred figures, a few always disagree. They are published as ranges.
+  const bool are_few = lines.size() * kFiguresPerRange <= servers_by_metric.size();
+  if (are_few && comparesSetups(records.front().row)) lines.clear();
   return lines;
 }
 
@@ -89,8 +111,10 @@ RowOutcome repeatUntilAgreed(std::vector<Run> earlier, size_t count, const Metri
 }
 
 std::string showFigure(const std::vector<Record>& records, const Figure& figure, ServerKind server) {
+  const bool may_disagree = isMomentary(figure.metric) || comparesSetups(figure.row);
+  if (!may_disagree || agree(comparableValuesOf(records, figure, server)))
+    return show(medianOf(records, figure, server));
   const std::vector<double> values = sortedValuesOf(records, figure, server);
-  if (!isMomentary(figure.metric) || agree(values)) return show(medianOf(records, figure, server));
   return show(values.front()) + "–" + show(values.back());
 }
 

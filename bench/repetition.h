@@ -1,8 +1,8 @@
 #pragma once
 // Decides when a row's runs are good enough to publish. A figure that compares servers must have about the same ratio
-// for each pair of them in most runs, so a change in the machine's speed is accepted only if it affects all alike. A
-// figure of one server must have about the same value. Neither rule depends on who wins. A published median includes
-// all runs of its attempt.
+// for each pair of them in most runs, so a change in the machine's speed is accepted only if it affects all alike. The
+// same applies to the setups that the row `answers` compares. Any other figure of one server must have about the same
+// value. No rule depends on who wins. A published median includes all runs of its attempt.
 #include <cstddef>
 #include <functional>
 #include <string>
@@ -31,6 +31,7 @@ struct RowOutcome {
 /// three times `count` runs, or when `measure` returns an empty run, which means that it has failed.
 ///
 /// Tail latencies and the figures of a short burst need not agree, because one pause of the machine can determine them.
+/// In the row `answers`, one figure in twenty may disagree.
 RowOutcome repeatUntilAgreed(std::vector<Run> earlier, size_t count, const MetricFilter& must_agree,
                              const std::function<Run()>& measure);
 

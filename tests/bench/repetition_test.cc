@@ -79,6 +79,37 @@ TEST_CASE("a change of speed is accepted if it affects all servers alike, but no
   CHECK(alone.repeat().problems.size() == 1);
 }
 
+TEST_CASE("a change of speed is accepted if it affects all setups of the row `answers` alike") {
+  const auto setups = [](const char* row, double disk, double redis) -> Run {
+    return {{row, Ours, 0, {{{"disk", disk}, {"redis", redis}}, {}}}};
+  };
+  Machine both{{setups("answers", 30, 40), setups("answers", 60, 80)}};
+  CHECK(both.repeat().problems.empty());
+  CHECK(both.measured == 3);
+
+  Machine one{{setups("answers", 30, 40), setups("answers", 60, 40)}};
+  CHECK_FALSE(one.repeat().problems.empty());
+
+  Machine other_row{{setups(kRow, 30, 40), setups(kRow, 60, 80)}};
+  CHECK_FALSE(other_row.repeat().problems.empty());
+}
+
+TEST_CASE("one figure in twenty of the row `answers` may disagree, and is shown as a range") {
+  const auto slow_setups = [](size_t count) -> Run {
+    Record record{"answers", Ours, 0, {}};
+    for (size_t setup = 0; setup < 20; ++setup) record.result.metrics[std::to_string(setup)] = setup < count ? 20 : 10;
+    return {record};
+  };
+  Machine one{{slow_setups(0), slow_setups(1)}};
+  const RowOutcome outcome = one.repeat();
+  CHECK(outcome.problems.empty());
+  CHECK(showFigure(outcome.records, {"answers", "0"}, Ours) == "10–20");
+  CHECK(showFigure(outcome.records, {"answers", "1"}, Ours) == "10");
+
+  Machine two{{slow_setups(0), slow_setups(2)}};
+  CHECK(two.repeat().problems.size() == 2);
+}
+
 TEST_CASE("a failed run rejects the row instead of being repeated") {
   Machine machine{{runOf(86, 58), {}}};
   CHECK(machine.repeat().problems.size() == 1);
