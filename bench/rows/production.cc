@@ -56,26 +56,26 @@ class Application {
 
   /// Users who are already connected reconnect. Returns the CPU time per user in microseconds.
   double connect(Group group, const Server& server) {
-    const Usage before = usage_();
+    const Usage before = usageInTurns();
     for (size_t first = 0; first < group.size(); first += kUsersPerTurn) {
       const Group part = group.subspan(first, std::min(kUsersPerTurn, group.size() - first));
       users_.disconnect(part);
       users_.connect(part, server.port(), kConnectConcurrency);
       endTurn();
     }
-    return (usage_().nodes_us - before.nodes_us) / static_cast<double>(group.size());
+    return (usageInTurns().nodes_us - before.nodes_us) / static_cast<double>(group.size());
   }
 
   /// Returns the CPU time per delivery in microseconds.
   double broadcast(const Server& server, size_t count) {
     Backend backend(poller_, server, tls_, users_, {});
-    const Usage before = usage_();
+    const Usage before = usageInTurns();
     for (size_t round = 0; round < count; ++round) {
       backend.broadcast();
       users_.awaitEvents(everyone_);
       endTurn();
     }
-    return (usage_().nodes_us - before.nodes_us) / static_cast<double>(count * everyone_.size());
+    return (usageInTurns().nodes_us - before.nodes_us) / static_cast<double>(count * everyone_.size());
   }
 
   void publishPrivateEvents(const Server& server, Group recipients) {
@@ -89,20 +89,20 @@ class Application {
     std::vector<uint32_t> latencies;
     users_.onPrivateDelivery([&](size_t, uint32_t latency_us) { latencies.push_back(latency_us); });
     std::vector<uint32_t> ns_per_event;
-    const Usage before = usage_();
+    const Usage before = usageInTurns();
     for (long turns = std::lround(seconds_ * kTurnsPerSecond); turns > 0; --turns) {
-      const double earlier_us = usage_().nodes_us;
+      const double earlier_us = usageInTurns().nodes_us;
       const uint64_t earlier_events = backend.sent();
       backend.start();
       backend.awaitSent(kEventsPerTurn);
       backend.stop();
       users_.awaitEvents(recipients);
       endTurn();
-      const double turn_ns = (usage_().nodes_us - earlier_us) * 1e3;
+      const double turn_ns = (usageInTurns().nodes_us - earlier_us) * 1e3;
       ns_per_event.push_back(static_cast<uint32_t>(turn_ns / static_cast<double>(backend.sent() - earlier_events)));
     }
     users_.onPrivateDelivery({});
-    const Usage after = usage_();
+    const Usage after = usageInTurns();
     const auto events = static_cast<double>(backend.sent());
     // A Go server collects garbage in some runs and not in others, and one collection would double the mean.
     set("private_us", percentile(ns_per_event, 0.5) / 1e3);
@@ -176,12 +176,25 @@ class Application {
       usleep(kPollUs);
       if (usage_().nodes_us - before < kIdleUs) break;
     }
+    const Usage before = usage_();
     yield_();
+    const Usage after = usage_();
+    between_turns_.nodes_us += after.nodes_us - before.nodes_us;
+    between_turns_.redis_us += after.redis_us - before.redis_us;
+  }
+
+  /// Excludes the turns of the other servers. A server's idle cost would otherwise count once for each of them.
+  Usage usageInTurns() const {
+    Usage usage = usage_();
+    usage.nodes_us -= between_turns_.nodes_us;
+    usage.redis_us -= between_turns_.redis_us;
+    return usage;
   }
 
   const Tls* tls_;
   double seconds_;
   std::function<Usage()> usage_;
+  Usage between_turns_;
   Yield yield_;
   Poller poller_;
   Users users_;
