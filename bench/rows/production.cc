@@ -34,7 +34,16 @@ constexpr size_t kBroadcasts = 8;
 constexpr uint64_t kEventsPerTurn = 100;
 constexpr double kTurnsPerSecond = 10;
 constexpr uint64_t kEventsDuringOutage = 1'000;
-constexpr size_t kBytesPerUser = 60'000;  // above the servers' average without TLS, including their sockets
+constexpr size_t kBytesPerUser = 60'000;    // above the servers' average without TLS, including their sockets
+constexpr size_t kBytesPerEvent = 100'000;  // four times what Mercure allocates
+
+/// The host of a virtual machine may take back unused memory, and the next use of each page is then slow. That would
+/// add a varying cost to the servers that allocate much memory.
+void touchFreeMemory(size_t bytes) {
+  void* memory = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+  if (memory == MAP_FAILED) throw std::system_error(errno, std::generic_category(), "mmap");
+  munmap(memory, bytes);
+}
 
 /// Runs the phases of the workload on one server or cluster, and collects their metrics.
 class Application {
@@ -91,6 +100,7 @@ class Application {
     std::vector<uint32_t> ns_per_event;
     const Usage before = usageInTurns();
     for (long turns = std::lround(seconds_ * kTurnsPerSecond); turns > 0; --turns) {
+      touchFreeMemory(kEventsPerTurn * kBytesPerEvent);
       const double earlier_us = usageInTurns().nodes_us;
       const uint64_t earlier_events = backend.sent();
       backend.start();
@@ -248,14 +258,6 @@ RowResult measureCluster(const Server& model, const Sizes& sizes, const Yield& y
   app.publishPrivateEvents(cluster.node(0), remote);
   app.deploy(cluster, resident, moving);
   return app.finish();
-}
-
-/// The host of a virtual machine may take back unused memory, and the next use of each page is then slow. Without TLS,
-/// that can double the cost of a new connection, most of all for the servers that need much memory.
-void touchFreeMemory(size_t bytes) {
-  void* memory = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
-  if (memory == MAP_FAILED) throw std::system_error(errno, std::generic_category(), "mmap");
-  munmap(memory, bytes);
 }
 
 RowResults measureEach(const Servers& models, const std::function<RowResult(const Server&, const Yield&)>& measure) {
