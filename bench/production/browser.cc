@@ -71,9 +71,13 @@ void Browser::flush() {
 }
 
 void Browser::readResponse() {
-  auto& [status, body] = exchange_->response();
+  auto& [status, body, has_ended] = exchange_->response();
+  if (!status.empty() && status != "200") {
+    throw std::runtime_error("user: expected status 200, got " + status + ": " + body);
+  }
+  if (has_ended) throw std::runtime_error("user: the server ended the stream");
   if (status.empty()) return;
-  if (status != "200") throw std::runtime_error("user: expected status 200, got " + status + ": " + body);
+  if (!is_open_ && callbacks_.opens_with_event && body.find("data:") == std::string::npos) return;
   if (!std::exchange(is_open_, true)) callbacks_.on_open();
   size_t start = 0;
   for (size_t end = body.find('\n'); end != std::string::npos; end = body.find('\n', start)) {

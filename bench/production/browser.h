@@ -11,7 +11,7 @@
 namespace sse::bench {
 
 /// One connection with one event stream: HTTP/2 over TLS, or plain HTTP/1.1. The poller throws std::runtime_error if
-/// the server rejects the request or closes the connection. Do not destroy it during a turn of the poller.
+/// the server rejects the request, or ends the stream or the connection. Do not destroy it during a turn of the poller.
 class Browser final : public Watcher {
  public:
   struct Callbacks {
@@ -19,6 +19,8 @@ class Browser final : public Watcher {
     std::function<void(std::string_view)> on_line;
     /// If set, it is called instead of throwing when the connection fails before the stream has opened.
     std::function<void()> on_failure = {};
+    /// Whether the stream counts as open only after its first event, instead of after the response headers.
+    bool opens_with_event = false;
   };
 
   /// Takes ownership of the connected socket `fd`. `tls` may be null.

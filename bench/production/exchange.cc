@@ -112,11 +112,17 @@ class Http2Exchange final : public Exchange {
     return 0;
   }
 
+  static int onClose(nghttp2_session*, int32_t, uint32_t, void* response) {
+    static_cast<Response*>(response)->has_ended = true;
+    return 0;
+  }
+
   static nghttp2_session* newSession(Response& response) {
     nghttp2_session_callbacks* callbacks = nullptr;
     check(nghttp2_session_callbacks_new(&callbacks));
     nghttp2_session_callbacks_set_on_header_callback(callbacks, onHeader);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, onData);
+    nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, onClose);
     nghttp2_session* session = nullptr;
     const int result = nghttp2_session_client_new(&session, callbacks, &response);
     nghttp2_session_callbacks_del(callbacks);

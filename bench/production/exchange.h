@@ -11,8 +11,9 @@ namespace sse::bench {
 class Exchange {
  public:
   struct Response {
-    std::string status;  ///< empty until the response starts
-    std::string body;    ///< the caller removes what it has read
+    std::string status;      ///< empty until the response starts
+    std::string body;        ///< the caller removes what it has read
+    bool has_ended = false;  ///< whether the server has closed or reset the HTTP/2 stream
   };
 
   static std::unique_ptr<Exchange> overHttp1(const StreamRequest& request);

@@ -1,5 +1,6 @@
 #include "bench/production/users.h"
 
+#include <iostream>
 #include <set>
 #include <stdexcept>
 
@@ -10,9 +11,12 @@ namespace sse::bench {
 void Users::open(size_t index, uint16_t port, std::function<void()> on_failure) {
   User& user = users_[index];
   const StreamRequest request = streamRequest(kind_, index, user.last_event_id);
+  // A busy Centrifugo resets a stream if its first event does not follow the response headers within a second.
+  const bool opens_with_event = on_failure && kind_ == ServerKind::Centrifugo;
   Browser::Callbacks callbacks{.on_open = [this] { --pending_; },
                                .on_line = [this, index](std::string_view line) { readLine(index, line); },
-                               .on_failure = std::move(on_failure)};
+                               .on_failure = std::move(on_failure),
+                               .opens_with_event = opens_with_event};
   ++pending_;
   user.browser = std::make_unique<Browser>(poller_, connectTo(port, index), tls_, request, std::move(callbacks));
 }
@@ -37,6 +41,7 @@ void Users::connectAtOnce(std::span<const size_t> group, uint16_t port) {
     }
     awaitResponses(0);
     for (const size_t index : missing) users_[index].browser.reset();
+    if (!missing.empty()) std::cerr << "  " << nameOf(kind_) << ": " << missing.size() << " users connect again\n";
   }
 }
 

@@ -30,8 +30,8 @@ class Users {
 
   /// Opens the streams of `group`, with at most `concurrency` requests in flight, and returns when all are open.
   void connect(std::span<const size_t> group, uint16_t port, size_t concurrency);
-  /// Like `connect`, but starts all connections before it reads from any. The Go servers time out handshakes that have
-  /// waited for ten seconds, so their users connect again, as browsers would.
+  /// Like `connect`, but starts all connections before it reads from any. The Go servers time out some of them under
+  /// this load, so their users connect again, as browsers would.
   void connectAtOnce(std::span<const size_t> group, uint16_t port);
   /// See Browser::hangUp. Must be followed by `disconnect`.
   void hangUp(std::span<const size_t> group);
