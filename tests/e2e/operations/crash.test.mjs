@@ -127,8 +127,9 @@ scenario(
   async (stage) => {
     const node = await startNode(stage);
     // UBSan would report a null pointer before the signal, and ThreadSanitizer hangs after a stack overflow.
-    node.program.signal('SIGSEGV');
-    const { log } = await crashOf(node);
+    const hasThreadSanitizer = binary.includes('/tsan/');
+    if (hasThreadSanitizer) node.program.signal('SIGSEGV');
+    const { log } = await (hasThreadSanitizer ? crashOf(node) : causeDefect(node, 'stack overflow'));
     assert.match(log, /ERROR: \w+Sanitizer/);
     assert.doesNotMatch(log, /crash-frame/);
   },
