@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <fstream>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -101,6 +102,12 @@ void raiseDescriptorLimit() {
 void killServersOnSignals() {
   for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGALRM, SIGABRT, SIGSEGV}) signal(number, onDeadlySignal);
   signal(SIGPIPE, SIG_IGN);
+}
+
+void touchFreeMemory(size_t bytes) {
+  void* memory = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+  if (memory == MAP_FAILED) throw std::system_error(errno, std::generic_category(), "mmap");
+  munmap(memory, bytes);
 }
 
 int64_t ownCpuNs() {

@@ -1,4 +1,5 @@
 #pragma once
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -24,6 +25,10 @@ void killServersOnSignals();
 
 /// CPU time of this process so far, in nanoseconds.
 int64_t ownCpuNs();
+
+/// Allocates and frees this much memory. The host of a virtual machine may take back unused memory, and the next page
+/// fault on it is then slow. That would add a varying cost to the servers that allocate the most.
+void touchFreeMemory(size_t bytes);
 
 /// A server under test: a process group of its own, pinned to one CPU and killed with this object, or with the bench.
 class Process {

@@ -16,6 +16,8 @@ namespace sse::bench {
 
 /// How long the production workload waits without progress before it fails.
 inline constexpr int kStallTimeoutMs = 30'000;
+/// More than any server allocates for a new user with TLS, including the sockets.
+inline constexpr size_t kMaxBytesPerUser = 150'000;
 
 /// The signed-in users of an application, numbered from 0. Each has one connection, and subscribes to a private channel
 /// and a shared one. An event that is lost, duplicated, reordered or sent to the wrong user, even across a reconnect,

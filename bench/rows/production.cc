@@ -1,6 +1,5 @@
 // The workload of an application with signed-in users. bench/README.md describes its phases.
 #include <algorithm>
-#include <cerrno>
 #include <cmath>
 #include <functional>
 #include <numeric>
@@ -8,14 +7,13 @@
 #include <span>
 #include <stdexcept>
 #include <string>
-#include <sys/mman.h>
-#include <system_error>
 #include <unistd.h>
 #include <utility>
 #include <vector>
 
 #include "bench/lockstep.h"
 #include "bench/log_cluster.h"
+#include "bench/process.h"
 #include "bench/production/backend.h"
 #include "bench/production/users.h"
 #include "bench/row.h"
@@ -34,16 +32,7 @@ constexpr size_t kBroadcasts = 8;
 constexpr uint64_t kEventsPerTurn = 100;
 constexpr double kTurnsPerSecond = 10;
 constexpr uint64_t kEventsDuringOutage = 1'000;
-constexpr size_t kBytesPerUser = 60'000;    // above the servers' average without TLS, including their sockets
 constexpr size_t kBytesPerEvent = 100'000;  // four times what Mercure allocates
-
-/// The host of a virtual machine may take back unused memory, and the next use of each page is then slow. That would
-/// add a varying cost to the servers that allocate much memory.
-void touchFreeMemory(size_t bytes) {
-  void* memory = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
-  if (memory == MAP_FAILED) throw std::system_error(errno, std::generic_category(), "mmap");
-  munmap(memory, bytes);
-}
 
 /// Runs the phases of the workload on one server or cluster, and collects their metrics.
 class Application {
@@ -68,6 +57,7 @@ class Application {
     const Usage before = usageInTurns();
     for (size_t first = 0; first < group.size(); first += kUsersPerTurn) {
       const Group part = group.subspan(first, std::min(kUsersPerTurn, group.size() - first));
+      touchFreeMemory(part.size() * kMaxBytesPerUser);
       users_.disconnect(part);
       users_.connect(part, server.port(), kConnectConcurrency);
       endTurn();
@@ -273,7 +263,6 @@ RowResults measureEach(const Servers& models, const std::function<RowResult(cons
 }  // namespace
 
 RowResults runProductionPlain(const Servers& servers, const Sizes& sizes) {
-  touchFreeMemory(servers.size() * sizes.users * kBytesPerUser);
   return measureEach(
       servers, [&](const Server& model, const Yield& yield) { return measureServer(model, nullptr, sizes, yield); });
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "bench/lockstep.h"
+#include "bench/process.h"
 #include "bench/production/backend.h"
 #include "bench/production/crowd_process.h"
 #include "bench/production/newcomer.h"
@@ -61,6 +62,7 @@ class CrowdScenario {
   }
 
   void connect() {
+    touchFreeMemory(sizes_.crowd * kMaxBytesPerUser);
     const Stamp unread{.user = sizes_.crowd + kConnectedUsers};
     Newcomer backend(server_, tls_, publishRequest(server_.kind(), unread));
     Newcomer probe(server_, tls_, "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n");
