@@ -15,7 +15,6 @@ namespace {
 constexpr double kMaxSpread = 1.25;
 constexpr size_t kMinAgreeingRuns = 3;
 constexpr size_t kMaxAttempts = 3;
-constexpr size_t kFiguresPerRange = 20;
 
 /// Whether two thirds of these sorted values, and at least three if there are that many, are within kMaxSpread of each
 /// other. The median is then among them.
@@ -37,19 +36,19 @@ bool isMomentary(const std::string& metric) {
          metric == "connect_ms";
 }
 
-/// Whether the row compares many setups of one server. All figures of its runs are CPU times from the same period.
-bool comparesSetups(const std::string& row) { return row == "answers"; }
+/// The row `answers` compares many setups of one server, in several phases. A metric's name ends with its phase.
+std::string phaseOf(const std::string& metric) { return metric.substr(metric.rfind('_') + 1); }
 
-/// Returns the sorted values that must agree if the figure has only one server. In a row that compares setups, each is
-/// divided by the geometric mean of its run, which cancels out the machine's speed.
+/// Returns the sorted values that must agree if the figure has only one server. In the row `answers`, each is divided
+/// by the geometric mean of its phase in its run, which cancels out the machine's speed.
 std::vector<double> comparableValuesOf(std::vector<Record> records, const Figure& figure, ServerKind server) {
   for (Record& record : records) {
-    if (!comparesSetups(record.row)) continue;
     auto& metrics = record.result.metrics;
+    if (record.row != "answers" || !metrics.contains(figure.metric)) continue;
+    std::erase_if(metrics, [&](const auto& entry) { return phaseOf(entry.first) != phaseOf(figure.metric); });
     double logarithms = 0;
     for (const auto& [metric, value] : metrics) logarithms += std::log(value);
-    const double mean = std::exp(logarithms / static_cast<double>(metrics.size()));
-    for (auto& [metric, value] : metrics) value /= mean;
+    metrics[figure.metric] /= std::exp(logarithms / static_cast<double>(metrics.size()));
   }
   return sortedValuesOf(records, figure, server);
 }
@@ -79,9 +78,6 @@ std::vector<std::string> disagreementsOf(const std::vector<Record>& records, con
       }
     }
   }
-  // Among a hundred figures, a few always disagree. They are published as ranges.
-  const bool are_few = lines.size() * kFiguresPerRange <= servers_by_metric.size();
-  if (are_few && comparesSetups(records.front().row)) lines.clear();
   return lines;
 }
 
@@ -111,10 +107,8 @@ RowOutcome repeatUntilAgreed(std::vector<Run> earlier, size_t count, const Metri
 }
 
 std::string showFigure(const std::vector<Record>& records, const Figure& figure, ServerKind server) {
-  const bool may_disagree = isMomentary(figure.metric) || comparesSetups(figure.row);
-  if (!may_disagree || agree(comparableValuesOf(records, figure, server)))
-    return show(medianOf(records, figure, server));
   const std::vector<double> values = sortedValuesOf(records, figure, server);
+  if (!isMomentary(figure.metric) || agree(values)) return show(medianOf(records, figure, server));
   return show(values.front()) + "–" + show(values.back());
 }
 

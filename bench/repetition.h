@@ -31,7 +31,6 @@ struct RowOutcome {
 /// three times `count` runs, or when `measure` returns an empty run, which means that it has failed.
 ///
 /// Tail latencies and the figures of a short burst need not agree, because one pause of the machine can determine them.
-/// In the row `answers`, one figure in twenty may disagree.
 RowOutcome repeatUntilAgreed(std::vector<Run> earlier, size_t count, const MetricFilter& must_agree,
                              const std::function<Run()>& measure);
 

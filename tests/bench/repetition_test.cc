@@ -81,7 +81,7 @@ TEST_CASE("a change of speed is accepted if it affects all servers alike, but no
 
 TEST_CASE("a change of speed is accepted if it affects all setups of the row `answers` alike") {
   const auto setups = [](const char* row, double disk, double redis) -> Run {
-    return {{row, Ours, 0, {{{"disk", disk}, {"redis", redis}}, {}}}};
+    return {{row, Ours, 0, {{{"disk_1", disk}, {"redis_1", redis}}, {}}}};
   };
   Machine both{{setups("answers", 30, 40), setups("answers", 60, 80)}};
   CHECK(both.repeat().problems.empty());
@@ -94,20 +94,15 @@ TEST_CASE("a change of speed is accepted if it affects all setups of the row `an
   CHECK_FALSE(other_row.repeat().problems.empty());
 }
 
-TEST_CASE("one figure in twenty of the row `answers` may disagree, and is shown as a range") {
-  const auto slow_setups = [](size_t count) -> Run {
-    Record record{"answers", Ours, 0, {}};
-    for (size_t setup = 0; setup < 20; ++setup) record.result.metrics[std::to_string(setup)] = setup < count ? 20 : 10;
-    return {record};
+TEST_CASE("the speed may change between the phases of the row `answers`") {
+  const auto phases = [](double first, double second) -> Run {
+    const std::map<std::string, double> metrics{
+        {"disk_1", 30 * first}, {"redis_1", 40 * first}, {"disk_10", 10 * second}, {"redis_10", 15 * second}};
+    return {{"answers", Ours, 0, {metrics, {}}}};
   };
-  Machine one{{slow_setups(0), slow_setups(1)}};
-  const RowOutcome outcome = one.repeat();
-  CHECK(outcome.problems.empty());
-  CHECK(showFigure(outcome.records, {"answers", "0"}, Ours) == "10–20");
-  CHECK(showFigure(outcome.records, {"answers", "1"}, Ours) == "10");
-
-  Machine two{{slow_setups(0), slow_setups(2)}};
-  CHECK(two.repeat().problems.size() == 2);
+  Machine machine{{phases(1, 2), phases(2, 1)}};
+  CHECK(machine.repeat().problems.empty());
+  CHECK(machine.measured == 3);
 }
 
 TEST_CASE("a failed run rejects the row instead of being repeated") {
