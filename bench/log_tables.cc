@@ -130,11 +130,16 @@ struct Capacity {
 };
 
 /// Events per second at which the busiest part uses a whole core, divided by `divisor`, with two significant digits.
+/// An event costs the sum of the CPU times in `workloads`.
 std::optional<double> estimate(const std::vector<Record>& records, const Capacity& capacity,
-                               const std::string& workload, double divisor) {
+                               const std::vector<std::string>& workloads, double divisor) {
   double cpu_us = 0;
   for (const char* part : capacity.bottlenecks) {
-    cpu_us = std::max(cpu_us, medianOf(records, {capacity.row, workload + part}, Ours).value_or(0));
+    double part_us = 0;
+    for (const std::string& workload : workloads) {
+      part_us += medianOf(records, {capacity.row, workload + part}, Ours).value_or(0);
+    }
+    cpu_us = std::max(cpu_us, part_us);
   }
   if (cpu_us <= 0) return std::nullopt;
   const double rate = 1e6 / cpu_us / divisor;
@@ -169,10 +174,10 @@ std::string logCapacityTable(const std::vector<Record>& records) {
   std::string body;
   for (const Capacity& capacity : {Capacity{"`disk`, one node on one core", "log-disk", {"nodes_us"}},
                                    Capacity{"`redis`", "log-redis", {"redis_us", "control_us"}}}) {
-    const auto batched = estimate(records, capacity, "keys_", 1);
+    const auto batched = estimate(records, capacity, {"keys_"}, 1);
     if (!batched) continue;
-    body += tableRow({capacity.title, show(batched), show(estimate(records, capacity, "runs_", 1)),
-                      show(estimate(records, capacity, "runs_", kChunksPerSecond))});
+    body += tableRow({capacity.title, show(batched), show(estimate(records, capacity, {"runs_", "keys_"}, 1)),
+                      show(estimate(records, capacity, {"runs_"}, kChunksPerSecond))});
   }
   return table({"Transport", "Batched events per second", "Notifications per second", "Concurrent LLM responses"},
                body);
