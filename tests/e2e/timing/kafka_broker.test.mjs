@@ -158,7 +158,7 @@ scenario(
 
     const renewed = authority.issue('DNS:renewed');
     await reload(node, () => copyFileSync(renewed.key, key));
-    await node.logged(/reload-refused.*ssl\./);
+    await node.logged(/reload-refused.*kafka\.client_key: .*does not match/);
     const log = await reload(node, () => copyFileSync(renewed.certificate, certificate));
     await until('it joins with the new certificate', () => log().includes('kafka-assigned'), 60_000);
     await topic.produceNumbers(1);
