@@ -11,8 +11,9 @@ constexpr std::size_t kMany = 16;  ///< requests per fetch if no consumer may be
 /// A request returns its message as base64 in JSON, so a consumer is cheaper after one message of this size.
 constexpr std::size_t kLargeMessage = 64 << 10;
 /// A cluster may assign a consumer to a server that is down. Reading a whole stream with single requests is too slow,
-/// so a source for all subjects uses a short timeout and tries several consumers.
-constexpr int kTriesForAll = 7;
+/// so a source for all subjects uses a short timeout and tries many consumers. With one of three servers down, a third
+/// of them fail, and a large stream needs hundreds.
+constexpr int kTriesForAll = 12;
 constexpr Duration kMinTimeout{250};
 
 }  // namespace

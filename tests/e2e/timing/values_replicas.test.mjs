@@ -82,7 +82,10 @@ scenario(
     let heard = '';
     questions.on('data', (bytes) => (heard += bytes));
     questions.write('CONNECT {}\r\nSUB $JS.API.STREAM.MSG.GET.sse-values 1\r\n');
-    await have(await node.start(), expected);
+    // NATS may first have to elect new leaders, and then places some of the consumers on the dead server.
+    node.spawn();
+    await until('the node names its port', () => node.findPort());
+    await have(node, expected, 60_000);
     const count = heard.split('next_by_subj').length - 1;
     assert.ok(count > 0 && count < 2000, `${count} rows were asked for one by one`);
   },

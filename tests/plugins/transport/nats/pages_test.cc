@@ -1,6 +1,7 @@
 #include "transport/nats/pages.h"
 
 #include <algorithm>
+#include <cmath>
 #include <deque>
 #include <doctest/doctest.h>
 #include <map>
@@ -159,6 +160,16 @@ TEST_CASE("many events are read with a consumer, and few with direct requests") 
   CHECK(world.readAll(889, 900, {"a", "b", "none"}).size() == 7);
   CHECK(world.consumers.size() == 1);
   CHECK(world.questions < 20);
+}
+
+TEST_CASE("a read of the whole stream is unlikely to give up on consumers because one of three servers is down") {
+  OldStream world;
+  world.follows = false;
+  world.pages.begin(kLog);
+  CHECK(world.readAll(0, 900, {std::string(kEveryChannel)}).size() == 900);
+  const double chance_that_all_fail = std::pow(1.0 / 3, static_cast<double>(world.consumers.size()));
+  CHECK(chance_that_all_fail < 1e-5);
+  CHECK(world.consumers.size() < 20);
 }
 
 TEST_CASE("messages that a consumer did not deliver are requested directly") {
