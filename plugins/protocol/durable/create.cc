@@ -85,9 +85,9 @@ Result<std::optional<std::string>> firstEvent(const Creation& creation) {
   const auto& [prefix, body] = std::tie(creation.prefix, creation.body);
   if (!creation.stream.isJson()) return prefix.empty() && body.empty() ? std::nullopt : std::optional(prefix + body);
   if (!body.empty() && !creation.json.accepts(body)) return invalid("body: expected JSON");
-  const std::string own(messagesOf(body));
+  const auto own = messagesOf(body);
   if (prefix.empty()) return own.empty() ? std::nullopt : std::optional(body);
-  return std::optional("[" + prefix + (own.empty() ? "" : ",") + own + "]");
+  return std::optional("[" + prefix + (own.empty() ? "" : ",") + std::string(own) + "]");
 }
 
 bool isSame(const Creation& creation, const Stream& stream, bool ended) {
