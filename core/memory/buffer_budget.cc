@@ -32,7 +32,9 @@ std::size_t BufferBudget::limit() const {
 std::size_t BufferBudget::responseSize() const {
   constexpr std::size_t kMinResponse = 16 << 10;
   const std::size_t usable = share::kShortOfBuffers.of(limit());
-  return std::max(share::kResponse.of(usable - std::min(usable, used())), kMinResponse);
+  const std::size_t room = usable - std::min(usable, used());
+  // A response is charged only after it has been copied, so all loops may be filling the same room at this moment.
+  return std::max(std::min(share::kResponse.of(room), room / memory_.loops()), kMinResponse);
 }
 
 }  // namespace sse::memory

@@ -182,3 +182,15 @@ TEST_CASE("responses get shorter as the buffer budget fills") {
   }
   CHECK(buffers.used() == 0);
 }
+
+TEST_CASE("the responses that all loops begin at the same moment fit into the buffer budget together") {
+  for (const std::size_t loops : {1U, 8U, 32U, 63U}) {
+    CAPTURE(loops);
+    FakeMemory node(96 * kMiB, loops);
+    auto& buffers = node.budget.buffers();
+    const memory::Charge earlier(buffers, memory::Use::Response, 4 * kMiB);
+    // A loop charges a response only after it has copied the events, so all loops can see the same free room.
+    const memory::Charge polls(buffers, memory::Use::Poll, loops * buffers.responseSize());
+    CHECK(buffers.used() < buffers.limit());
+  }
+}
