@@ -219,8 +219,8 @@ scenario(
     const before = await usedMiB();
     const start = encodeURIComponent((await call(node, 'GET', '/events?channel=news')).json().last_event_id);
     await many(45, () => post(node, 'news', 20_000), 1);
-    // Every loop serves some of these. So few at a time cannot fill the buffer budget, which would make the node drop
-    // the responses that a busy client has not read for two seconds.
+    // Every loop serves some of these polls. Eight concurrent polls cannot fill the buffer budget, which would make the
+    // node drop the responses that a busy client has not read for two seconds.
     await many(300, () => call(node, 'GET', `/events?channel=news&last_event_id=${start}`), 8);
     await setMemoryLimit(node, Math.round((before + 8) * MiB));
     await until('the usage is back', async () => (await usedMiB()) < before + 20);
