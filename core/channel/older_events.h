@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,6 +35,8 @@ class OlderEvents {
     std::vector<std::pair<std::string, DeletedRange>> deleted = {};
     /// With a pattern: the first position at which the log may have left out a deleted event, or 0 if there is none.
     std::uint64_t first_missing = 0;
+    /// While any copy of this exists, the page's memory is not available for further reads. So do not keep a page.
+    std::shared_ptr<void> charge = {};
   };
   /// Reads the first page of the requested events. Calls `done` once, on any thread. [any]
   virtual void read(Wanted wanted, std::function<void(Page)> done) = 0;

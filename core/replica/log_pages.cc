@@ -82,7 +82,31 @@ LogPages::LogPages(const channel::PositionNames& names, Bus& bus, Loop& control,
 void LogPages::limitBytes(MemoryLimits limits) {
   max_scan_bytes_ = limits.scans;
   evictSearches();
-  queue_.setMaxRunning(std::clamp(limits.reads / kPageBytes, kMinInFlight, kMaxInFlight));
+  max_pages_ = std::clamp(limits.reads / kPageBytes, kMinInFlight, kMaxInFlight);
+  updateMaxInFlight();
+}
+
+void LogPages::updateMaxInFlight() {
+  queue_.setMaxRunning(max_pages_ - std::min(max_pages_, charged_bytes_ / kPageBytes));
+}
+
+void LogPages::charge(Page& page) {
+  if (page.entries.empty()) return;
+  const channel::Entry* key = page.entries.back().get();
+  page.charge = charges_[key].lock();
+  if (page.charge) return;
+  std::size_t bytes = 0;
+  for (const auto& entry : page.entries) bytes += entry->footprint();
+  const auto release = [this, key, bytes] {
+    // Another page may have been charged under this key since the release was posted.
+    if (charges_[key].expired()) charges_.erase(key);
+    charged_bytes_ -= bytes;
+    updateMaxInFlight();
+  };
+  page.charge = std::shared_ptr<void>(this, [&control = control_, release](void*) { control.post(release); });
+  charges_[key] = page.charge;
+  charged_bytes_ += bytes;
+  updateMaxInFlight();
 }
 
 void LogPages::noteDeletions(const PeerEvents& message) {

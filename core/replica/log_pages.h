@@ -63,11 +63,14 @@ class LogPages {
   LogPages(const channel::PositionNames& names, Bus& bus, Loop& control, Metrics& metrics);
 
   struct MemoryLimits {
-    std::size_t reads = 0;  ///< bytes for the pages in flight
+    std::size_t reads = 0;  ///< bytes for the pages that are in flight or charged
     std::size_t scans = 0;  ///< bytes for all cached scans
   };
   /// Lowers the number of reads in flight and of cached scans, for a node with little memory. [control]
   void limitBytes(MemoryLimits limits);
+  /// Counts `page` toward MemoryLimits::reads until all its copies are gone, so that pages cannot pile up in front of a
+  /// busy event loop. A charged page must not wait for another read, or outlive the control loop. [control]
+  void charge(Page& page);
 
   using FindHole = std::function<std::optional<std::uint64_t>(std::uint64_t position)>;
   /// Sets the function that returns the position of the hole that reports a position as lost. A read whose range ends
@@ -144,6 +147,7 @@ class LogPages {
     std::uint64_t last_ticket = 0;
   };
 
+  void updateMaxInFlight();
   void noteDeletions(const PeerEvents& message);
   /// Removes the deletions that no request in flight precedes.
   void forgetDeletions();
@@ -171,6 +175,10 @@ class LogPages {
   std::map<std::uint64_t, Request> in_flight_;  ///< by ticket (a sequential request ID)
   std::list<Search> searches_;                  ///< newest first
   std::deque<Deletion> deletions_;              ///< oldest first; each is kept for at most kTimeout
+  /// By the last entry of the page, because streams that share a scan receive the same entries.
+  std::map<const channel::Entry*, std::weak_ptr<void>> charges_;
+  std::size_t charged_bytes_ = 0;
+  std::size_t max_pages_ = kMaxInFlight;  ///< in flight and charged together
   std::size_t max_scan_bytes_ = SIZE_MAX;
   Registration forget_;
   std::vector<Registration> subscriptions_;

@@ -79,7 +79,12 @@ void OrderedLog::catchUp(std::function<void(bool current)> done) {
 }
 
 void OrderedLog::read(Wanted wanted, std::function<void(Page)> done) {
-  pages_.read(std::move(wanted), [this, done = std::move(done)](Page page) {
+  // A page is charged only after the waits below, because they need reads of their own.
+  auto deliver = [this, done = std::move(done)](Page page) {
+    pages_.charge(page);
+    done(std::move(page));
+  };
+  pages_.read(std::move(wanted), [this, done = std::move(deliver)](Page page) {
     if (page.first_missing == 0) return run_recovery_.whenValidated(std::move(page), done);
     // The page may omit events because of a deletion that the journal does not have yet. If that arrived after the
     // stream had caught up, the stream would count as having received those events.

@@ -177,6 +177,30 @@ TEST_CASE_FIXTURE(Log, "the reads in flight follow their share of the memory") {
   CHECK(wanted->size() == replica::LogPages::kMaxInFlight);
 }
 
+TEST_CASE_FIXTURE(Log, "pages that have not been used yet take the memory of further reads") {
+  constexpr auto kPage = replica::LogPages::kPageBytes;
+  pages.limitBytes({.reads = 4 * kPage});
+  const std::string body(kPage, 'x');
+  const auto large_page = [&] {
+    EventView event;
+    event.channel = "often";
+    event.body = body;
+    return channel::OlderEvents::Page{.entries = {channel::Entry::make(event, 6)}};
+  };
+  std::vector<channel::OlderEvents::Page> unused;
+  std::size_t reads = 0;
+  SUBCASE("each page counts") { unused = {large_page(), large_page(), large_page()}, reads = 1; }
+  SUBCASE("until no read fits") { unused = {large_page(), large_page(), large_page(), large_page()}, reads = 0; }
+  SUBCASE("a page that streams share counts once") { unused.assign(100, large_page()), reads = 3; }
+  for (auto& page : unused) pages.charge(page);
+  for (std::uint64_t after = 5; after < 15; ++after) pages.read({{"often"}, after, 1000}, [](const auto&) {});
+  loop.run();
+  CHECK(wanted->size() == reads);
+  unused.clear();
+  loop.run();
+  CHECK(wanted->size() == 4);
+}
+
 TEST_CASE_FIXTURE(Log, "with few reads in flight, one identity still leaves room for others") {
   pages.limitBytes({.reads = 4 * replica::LogPages::kPageBytes});
   const auto interest = std::make_shared<bool>();

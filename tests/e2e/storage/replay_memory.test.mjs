@@ -1,9 +1,9 @@
 // Replays from the event log stay within the memory limit of a small node.
 import assert from 'node:assert/strict';
 import { startCluster } from '../../harness/cluster.mjs';
-import { call, ndjson } from '../../harness/http.mjs';
+import { call, ndjson, publish } from '../../harness/http.mjs';
 import { MiB, setMemoryLimit } from '../../harness/memory_pressure.mjs';
-import { isSanitized } from '../../harness/request_costs.mjs';
+import { isSanitized, sanitizerMemory } from '../../harness/request_costs.mjs';
 import { scenario } from '../../harness/stage.mjs';
 import { peakMemory } from '../../harness/tenants.mjs';
 import { transports } from '../../harness/transports.mjs';
@@ -58,4 +58,40 @@ for (const transport of [transports.disk, transports.nats]) {
     },
     { seconds: 60, skip: transport.skip },
   );
+}
+
+/** After a deletion, the pages of a pattern first wait until the node has caught up with the log. */
+const selections = { 'a channel': () => 'channel=news', 'different patterns': (n) => `match=news*&match=user/${n}/*` };
+
+// Converting a page to JSON takes one event loop longer than reading it takes the storage.
+for (const [what, queryOf] of Object.entries(selections)) {
+  const body = async (stage) => {
+    const config = { history: { budget: '1MiB' }, http: { threads: 1 } };
+    const { nodes } = await startCluster(stage, transports.disk, { size: 1, config });
+    const [node] = nodes;
+    if (isSanitized(node)) return stage.skip(sanitizerMemory);
+    const words = Array.from({ length: 25_000 }, () => 'a');
+    await publish(node, '/publish/deleted', { data: 0 });
+    assert.equal((await call(node, 'DELETE', '/channel/deleted')).status, 204);
+    for (let n = 0; n < 30; n++) await publish(node, '/publish/news', { data: { n, words } });
+    await setMemoryLimit(node, 96 * MiB);
+    await until('the node applies the limit', async () => (await node.metric('sse_memory_limit_bytes')) === 96 * MiB);
+
+    // A node that is short of buffers may reject a poll or cut off its response.
+    const firstEvent = async (n) => {
+      const poll = call(node, 'GET', `/events?${queryOf(n)}&last_event_id=earliest`, { timeout: 30_000 });
+      const response = await poll.catch((error) => assert.equal(error.code, 'ECONNRESET'));
+      return response?.status === 200 && response.json().events[0];
+    };
+    const polls = Array.from({ length: 400 }, (_, n) => until('a poll succeeds', () => firstEvent(n), 40_000));
+    const outcomes = await Promise.allSettled(polls);
+
+    assert.ok(peakMemory(node) < 96, `the node used ${peakMemory(node)} MiB`);
+    for (const { value, reason } of outcomes) {
+      assert.ifError(reason);
+      assert.equal(JSON.parse(value.data).n, 0);
+    }
+    assert.ok((await node.metric('sse_log_pages_total')) >= polls.length);
+  };
+  scenario(`a crowd polls large events of ${what} from the event log within the memory limit`, body, { seconds: 60 });
 }
