@@ -81,10 +81,12 @@ node_packages() {
 # node_file FILE [COMMAND...]: runs a Node.js test file, with COMMAND as a wrapper if given. The timeout only catches a
 # hang, because each test has its own deadline. The longest files take 400 s when nine others run concurrently.
 node_file() {
-  local name=${1#tests/}
+  local name=${1#tests/} minutes=20
+  # A file then repeats its tests for each release, and a rollout in Kubernetes takes two minutes.
+  [ "${SSE_RELEASES:-}" != all ] || minutes=60
   NODE_COMPILE_CACHE=$PWD/build/node-cache run_file "${name%.test.mjs}" "${@:2}" \
     node --import ./scripts/lib/no-early-exit.mjs --test --test-reporter=tap \
-    --test-timeout=$((1200000 * ${SSE_PATIENCE:-1})) "$1"
+    --test-timeout=$((minutes * 60000 * ${SSE_PATIENCE:-1})) "$1"
 }
 export -f node_file
 
