@@ -59,7 +59,9 @@ for (const name of selectedReleases.some(only) ? files : []) {
     async (stage, release) => {
       const program = installation(stage, release);
       await assertLoadedFiles(stage, release, program);
-      const env = { ...process.env, SSE_BINARY: program, SSE_RELEASED: undefined, NODE_TEST_CONTEXT: undefined };
+      // The extracted sources have no Git history, so their tests must not select earlier releases in turn.
+      const withoutReleases = { SSE_RELEASED: undefined, SSE_RELEASES: undefined };
+      const env = { ...process.env, ...withoutReleases, SSE_BINARY: program, NODE_TEST_CONTEXT: undefined };
       const args = ['--test', '--test-reporter=tap', testFile(stage, release, name)];
       const finished = promisify(execFile)(process.execPath, args, { env, maxBuffer: 64 << 20 });
       const { stdout, code } = await finished.catch((error) => error);
