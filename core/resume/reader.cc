@@ -266,14 +266,20 @@ void Reader::queueDeletions(std::size_t index, std::vector<channel::DeletedRange
 
 /// A deletion in a later page may have removed events from this one. If the node knows of it, its gap is queued now,
 /// before an ID passes such an event. For a named channel, that is before any event, which may also be a broadcast.
+/// The same applies to a deletion that belongs in this page, but that the log has omitted.
 void Reader::announceDeletions(const Page& page) {
   const auto& logs = subscriber_.logs;
   for (std::size_t i = 0; i < logs.size(); ++i) {
     const bool is_pattern = ChannelPattern::isName(logs[i]->name());
-    if (is_pattern ? page.first_missing == 0 : batch_.entries.empty()) continue;
     const auto deletion = journal_.history().extent(logs[i]).newest_deletion;
+    if (deletion <= ignoredDeletions(i)) continue;
     // queueDeletions() covers a pattern's whole page, but readPage() meets a channel's deletion only in its own round.
-    if (deletion <= std::max(is_pattern ? page.upto : batch_.upto, ignoredDeletions(i))) continue;
+    const bool is_ahead = is_pattern ? page.first_missing != 0 && deletion > page.upto
+                                     : !batch_.entries.empty() && deletion > batch_.upto;
+    // A later deletion, which this node has yet to receive, removes the channel's earlier deletions from the log too.
+    const bool is_omitted = !is_pattern && deletion > page.lost && deletion <= batch_.upto &&
+                            !std::ranges::binary_search(page.entries, deletion, {}, &channel::Entry::position);
+    if (!is_ahead && !is_omitted) continue;
     const auto position = is_pattern ? std::max(page.first_missing, startOf(i) + 1) : 0;
     if (position > batch_.upto) continue;
     state_.reported_deletions.resize(logs.size());

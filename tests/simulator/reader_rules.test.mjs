@@ -59,6 +59,7 @@ const rules = {
   'but only for patterns': ['!ChannelPattern::isName(subscriber_.logs[i]->name())', 'false'],
   'and only for those that match': ['if (pattern.has(name)) ', ''],
   'a deletion beyond the page is announced': ['if (!has_evictions) announceDeletions(page);', ''],
+  'and so is one that the page omits': ['!is_ahead && !is_omitted', '!is_ahead && (is_omitted || true)'],
   'but only once': ['.announced, deletion) == deletion', '.announced, deletion) == UINT64_MAX'],
   'and not again in its own page': [' && !isAnnounced(*entry)', ''],
   'a gap precedes the first deleted event': ['add(range.first);', '', gaps],

@@ -139,7 +139,7 @@ TEST_CASE("with an event log, a stream that resumes before a deletion may have p
 
 TEST_CASE("a deletion in a page is a gap for the patterns that match its channel") {
   Jobs jobs(true);
-  jobs.play({"j/x", "-j/x"});
+  jobs.play({"j/x", "j/k"});  // without the deletion, so that only `deleted` can cause a gap
   const resume::Reader::Page page{.upto = jobs.at(2), .deleted = {{"j/x", {jobs.at(2), jobs.at(1), jobs.at(1)}}}};
   CHECK(jobs.open(0, {"j/x", patternNamed("k/*"), patternNamed("j/*")}).round(page) == "gap:j/*@2");
 }
@@ -177,6 +177,14 @@ TEST_CASE("a deletion beyond a page is a gap in that page, once") {
     const auto broadcast = channel::Entry::make(channel::Entry::make(test::draft("", "all"))->view(), jobs.at(3));
     CHECK(jobs.open(1, {"j/x"}).round({.entries = {broadcast}, .upto = jobs.at(3)}) == "gap:j/x@2 all");
   }
+}
+
+TEST_CASE("a deletion that a page omits is a gap, because a later deletion that the node lacks has removed it") {
+  Jobs jobs(true);
+  jobs.play({"j/k", "j/x", "j/k", "-j/x"});
+  const auto kept = channel::Entry::make(channel::Entry::make(test::draft("j/k", "3"))->view(), jobs.at(3));
+  CHECK(jobs.open(1, {"j/k", "j/x"}).round({.entries = {kept}, .upto = jobs.at(4)}) == "gap:j/x@2 3");
+  CHECK(jobs.open(1, {"j/x"}).round({.upto = jobs.at(4)}) == "gap:j/x@4");
 }
 
 TEST_CASE("a client that resumes from the ID of a deletion's gap advances") {
