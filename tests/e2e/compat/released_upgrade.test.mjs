@@ -132,7 +132,8 @@ const rows = [
   { transport: transports.disk },
 ];
 
-describe('an upgrade, a rollback and another upgrade under load', { concurrency: true }, () => {
+// With all releases there are over twenty clusters. One process cannot serve their clients within the proxies' timeouts.
+describe('an upgrade, a rollback and another upgrade under load', { concurrency: rows.length }, () => {
   for (const row of rows) {
     released(`${row.transport.name}: no event, run or value is lost`, (...args) => upgradeAndRollBack(...args, row), {
       only: (release) => release.has(`transport-${row.transport.plugin}`) && release.supports(row.feature ?? 'values'),
